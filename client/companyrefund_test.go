@@ -78,7 +78,7 @@ func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
 	})
 }
 
-func TestReversalAsksAboutCompanyParts(t *testing.T) {
+func TestRefundAsksAboutCompanyParts(t *testing.T) {
 	withBooks(t, func(t *testing.T, _ *network, c *Client) {
 		ctx := t.Context()
 		sale := func() Refund {
@@ -91,6 +91,14 @@ func TestReversalAsksAboutCompanyParts(t *testing.T) {
 		require.ErrorIs(t, err, ErrAmountAmbiguous)
 		q.CompanyParts = true
 		require.Len(t, must(c.Reverse(ctx, q)).Transfer.And, 1)
+
+		// A partial refund needs the choice too.
+		q = sale()
+		q.Amount = Units(1)
+		_, err = c.Refund(ctx, q)
+		require.ErrorIs(t, err, ErrAmountAmbiguous)
+		q.LeaveCompanyParts = true
+		require.Len(t, must(c.Refund(ctx, q)).NotRefunded, 1)
 
 		// A refund that has left the part gets its stored answer, even if its retry makes no choice.
 		q = sale()

@@ -60,7 +60,7 @@ var (
 	ErrPaymentAmbiguous error = refusedFor(ReasonPaymentAmbiguous)
 
 	// ErrAmountAmbiguous means that several owners paid for a payment, so that Refund.Amount could mean
-	// several things, or that Refund.All may or may not include parts between company accounts.
+	// several things, or that the refund may or may not include parts between company accounts.
 	// Nothing was sent: repeat the call with the same id, and Refund.Total or Amounts in the first
 	// case, or CompanyParts or LeaveCompanyParts in the second.
 	ErrAmountAmbiguous error = refusedFor(ReasonAmountAmbiguous)

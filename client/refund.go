@@ -44,12 +44,10 @@ type Refund struct {
 	EffectiveDate string
 	Overdraw      bool
 	Force         bool
-	// CompanyParts also refunds the parts between two company accounts, which Amount and Total
-	// otherwise leave out. It is not needed with Amounts, or if the payment has no other parts.
-	// Refunding such a part requires the right accounts.
-	CompanyParts bool
-	// LeaveCompanyParts lets All leave those parts. If All would leave one, a caller with the right
-	// accounts must set this field or CompanyParts, or gets ErrAmountAmbiguous.
+	// CompanyParts also refunds the parts between two company accounts, which requires the right
+	// accounts. LeaveCompanyParts leaves them. If the payment has such parts beside others, a caller
+	// with that right must set one of the two, or give Amounts. Otherwise it gets ErrAmountAmbiguous.
+	CompanyParts      bool
 	LeaveCompanyParts bool
 	// Restricted is for programs that execute the request of a caller without the right "accounts".
 	// The refund then fails with ErrNeedsAccounts if it includes a part between two company

@@ -73,7 +73,7 @@ class Company:
 
     def refund(self, payment_id: str, case: str, cents: int, day: date | None) -> None:
         """Returns a share of each part, so a sale gives back both revenue and VAT."""
-        self.bank.refund(payment_id, f"refund-{case}", amount=cents, effective_date=day)
+        self.bank.refund(payment_id, f"refund-{case}", amount=cents, company_parts=True, effective_date=day)
 
     def reverse(self, payment_id: str, day: date | None) -> None:
         self.bank.refund(payment_id, f"undo-{payment_id}", all=True, company_parts=True, effective_date=day)

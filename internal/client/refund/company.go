@@ -37,11 +37,11 @@ func (plan *Plan) CheckAmbiguity() error {
 	return nil
 }
 
-// checkDecided returns ErrAmbiguous if a request with All would refund something and leave optional
-// parts, although its caller has not chosen that. It is only for a request that the bank does not
-// have yet, because a retry must get its stored outcome. answers are parallel to asked.
+// checkDecided returns ErrAmbiguous if a request would refund something and leave optional parts,
+// although its caller has not chosen that. It is only for a request that the bank does not have yet,
+// because a retry must get its stored outcome. answers are parallel to asked.
 func (plan *Plan) checkDecided(m shard.Map, asked []shard.ID, answers []wire.Result) error {
-	if !plan.request.All || !plan.request.Undecided || len(plan.Omitted()) == 0 {
+	if !plan.request.Undecided || len(plan.Omitted()) == 0 {
 		return nil
 	}
 	open := slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool { return plan.payment.Parts[i].left().IsZero() })
@@ -50,7 +50,8 @@ func (plan *Plan) checkDecided(m shard.Map, asked []shard.ID, answers []wire.Res
 		return nil // the bank refuses it
 	}
 	return ambiguity("the payment has parts between company accounts, such as a tax; " +
-		"set company_parts to true to refund them too, or to false (LeaveCompanyParts in Go) to leave them")
+		"set company_parts to true (--company-parts) to refund them too, " +
+		"or to false (--company-parts=false, or LeaveCompanyParts in Go) to leave them")
 }
 
 // payOptionalPart reports whether an account of a source pays both an optional part and another one.

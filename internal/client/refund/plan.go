@@ -23,7 +23,7 @@ type Request struct {
 	// CompanyParts includes the optional parts. They do not change what Amount and Total mean.
 	CompanyParts bool
 	// Undecided means that the caller may refund the optional parts, but has not said whether it wants
-	// to. A new request with All then fails with ErrAmbiguous, if it would leave any of them.
+	// to. A new request then fails with ErrAmbiguous, if it would leave any of them.
 	Undecided bool
 }
 
@@ -33,7 +33,7 @@ var (
 	ErrNotPayee = errors.New("only the payee of a payment can refund it")
 	// ErrAmbiguous means that Request.Amount has several readings, because of several sources.
 	ErrAmbiguous = errors.New("the amount is ambiguous, because several owners paid for this payment; " +
-		"give a total to divide among them in proportion, or amounts with one amount for each part")
+		"give a total (--total) to divide among them in proportion, or amounts with one amount for each part")
 )
 
 // UsageError means that a request does not fit the form of its payment.

@@ -49,8 +49,8 @@ func TestCompanyPartsRequireTheAccountsRight(t *testing.T) {
 	m.want("support", refund+"a", `{"amounts":["0","0","5"]}`, 200)
 
 	// An earlier release allowed this refund, so its retry must not be refused.
-	m.want("platform", refund+"b", `{"amount":"10"}`, 200)
-	m.want("support", refund+"b", `{"amount":"10"}`, 200)
+	m.want("platform", refund+"b", `{"amount":"10","company_parts":false}`, 200)
+	m.want("support", refund+"b", `{"amount":"10","company_parts":false}`, 200)
 }
 
 func TestCallerWithoutAccountsHasNoChoiceOfCompanyParts(t *testing.T) {
@@ -65,7 +65,7 @@ func TestCompanyAmountsCompleteARefund(t *testing.T) {
 	m := newMarketplace(t)
 	refund := m.payInEuros("sale", "ann:eur @fees 1190", "@fees @world 190")
 	for range 2 {
-		m.want("platform", refund+"a", `{"amount":"119"}`, 200, `"company_amounts":["0","19"]`)
+		m.want("platform", refund+"a", `{"amount":"119","company_parts":false}`, 200, `"company_amounts":["0","19"]`)
 	}
 	m.want("platform", refund+"b", `{"amounts":["0","19"]}`, 200)
 	m.want("platform", refund+"a", `{"amount":"119"}`, 200, "!company_amounts")

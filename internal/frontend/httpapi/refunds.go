@@ -25,7 +25,7 @@ type refundOrder struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Force         bool   `json:"force,omitempty"`
-	CompanyParts  *bool  `json:"company_parts,omitempty" doc:"If true, the parts between two company accounts are refunded too, which requires the right accounts. With that right, all is refused as amount_ambiguous if it would leave such a part, unless this is false. It is not needed with amounts, or if the payment has no other parts."`
+	CompanyParts  *bool  `json:"company_parts,omitempty" doc:"If true, the parts between two company accounts are refunded too, which requires the right accounts. With that right, a refund that would leave such a part is refused as amount_ambiguous, unless this is false. It is not needed with amounts, or if the payment has no other parts."`
 }
 
 // refundRequest is a request to refund a payment.

@@ -11,10 +11,10 @@ func TestReverseBetweenCompanyAccounts(t *testing.T) {
 	run("get-transfer a -o json", "", 0, `"refunded":["9500"]`)
 
 	run("transfer 1 @fees 5 + @fees @world 2 --id b", "", 0, "")
-	run("reverse b", "", 3, "or --company-parts=false to leave them")
+	run("reverse b", "", 3, "--company-parts=false")
 	run("refund b all --id undo-b -o json", "", 3, `"reason":"amount_ambiguous"`)
 	run("reverse b --id undo-b --company-parts=false", "", 0, "")
-	run("reverse b --id undo-b", "", 0, "warning: without --company-parts")
+	run("reverse b --id undo-b", "", 0, "has left out the parts")
 	run("get-transfer b -o table", "", 0, "with --company-parts: 0, 2")
 	run("reverse b --company-parts -o json", "", 0, `"from":"@world"`)
 }

@@ -28,14 +28,16 @@ func TestAdviceAboutCompanyPartsIsSafeToFollow(t *testing.T) {
 	b := clitest.Teller{T: t, Bank: clitest.BooksBank(t)}
 	b.Want(exit.OK, "transfer @world bob:wallet 119000")
 	b.Want(exit.OK, "transfer bob:wallet @revenue:usage 119000 + @revenue:usage @vat 19000 --currency EUR --id s1")
-	first, second := adviceOf(b, exit.OK, "refund s1 11900 -o table"), adviceOf(b, exit.OK, "refund s1 11.90")
+	b.Want(exit.Refused, "refund s1 119000", "--company-parts=false")
+	first := adviceOf(b, exit.OK, "refund s1 11900 --company-parts=false -o table")
+	second := adviceOf(b, exit.OK, "refund s1 11.90 --company-parts=false")
 	for range 2 {
 		b.Want(exit.OK, first[0])
 		b.Want(exit.OK, second[0])
 	}
 	b.Want(exit.OK, "get-transfer s1 -o json", `"refunded":["1191190","190190"]`)
-	b.Want(exit.OK, "refund s1 0.01", "No share of them is due")
-	b.Want(exit.Refused, "reverse s1", "Add --company-parts")
+	b.Want(exit.OK, "refund s1 0.01 --company-parts=false", "No share of them is due")
+	b.Want(exit.Refused, "reverse s1", "--company-parts")
 	b.Want(exit.OK, "reverse s1 --company-parts")
 	b.Want(exit.OK, "get-transfer s1 -o json", `"refunded":["11900000","1900000"]`)
 }

@@ -54,8 +54,8 @@ func NewRefundCmd(a *app.App) *cobra.Command {
 			"and the refund must not include a part between company accounts.\n\n"+
 			"To choose the amounts yourself, give one for each part, with 0 for a part "+
 			"that is not refunded. A payment in several currencies can only be refunded whole. "+
-			"Parts between two company accounts are refunded only with --company-parts or an amount for each part, or if the payment has no others. "+
-			"With the right accounts, \"all\" leaves them only with --company-parts=false.\n\n"+
+			"If the payment has parts between two company accounts beside others, choose with --company-parts or --company-parts=false whether they go back too. "+
+			"Without the right accounts, they stay.\n\n"+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\".",
@@ -116,8 +116,8 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 		v.CompanyAmounts = p.CompanyAmounts
 		v.DatedBeforePayment = p.DatedBeforePayment
 		err = printTransfer(a, v)
-		if v.NotRefunded != nil && q.CompanyParts == nil && !a.Format.IsJSON() {
-			a.Tellf("warning: without --company-parts, a refund leaves out the parts between the company accounts: %s. %s",
+		if v.NotRefunded != nil && !a.Format.IsJSON() {
+			a.Tellf("the refund has left out the parts between the company accounts: %s. %s",
 				strings.Join(partTexts(a, v.NotRefunded), ", "), o.companyAdvice(a, payment, p.Result))
 		}
 		if v.DatedBeforePayment != "" && !a.Format.IsJSON() {
@@ -128,24 +128,11 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 	if errors.Is(err, client.ErrRefused) {
 		tellRetry(ctx, a, c, key)
 	}
-	if errors.Is(err, client.ErrAmountAmbiguous) {
-		err = ambiguousAmount(err, q.Amount.All || q.Total.All)
-	}
 	v.RefundOf = q.Payment
 	if o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
 	return printUnsent(a, v, p.Result, unsent(err, o.id, "resolve"))
-}
-
-// ambiguousAmount names the flag that settles client.ErrAmountAmbiguous.
-func ambiguousAmount(err error, all bool) error {
-	e := exit.From(err)
-	if !all {
-		return e.Hint("for a total, add --total")
-	}
-	e.Err.Message = "the payment has parts between company accounts, such as a tax, so nothing was refunded"
-	return e.Hint("add --company-parts to refund them too, or --company-parts=false to leave them")
 }
 
 // companyAdvice returns the advice for a refund that left out the payment's company parts, which
