@@ -81,14 +81,16 @@ func (l *Log) KeepForReuse(bytes int64) {
 }
 
 // releaseSegment renames a segment's file so that Open ignores it. The file goes into the pool for
-// recycling, or is queued for deletion if the pool is full or the file has an unusual size.
+// recycling, or is queued for deletion if the pool is full, the file has an unusual size, or it is
+// from before a purge.
 func (l *Log) releaseSegment(number uint64) error {
 	name := l.dir.File(datadir.Segments.Name(number))
 	info, err := l.dir.FS().Stat(name)
 	if err != nil {
 		return err
 	}
-	if info.Size() != l.segmentBytes || len(l.unused.pool) >= poolSegments+l.unused.extra {
+	poolIsFull := len(l.unused.pool) >= poolSegments+l.unused.extra
+	if poolIsFull || info.Size() != l.segmentBytes || number < l.unused.recycleFrom {
 		return l.unused.discard(l.dir, name)
 	}
 	free := name + freeSuffix

@@ -79,7 +79,7 @@
 //     nothing.
 //
 // While the log is open, the scrub verifies its segments (check.go), and the log replaces those
-// that turn out to be damaged (move.go).
+// that turn out to be damaged (move.go). After an erasure, it replaces all of them (purge.go).
 //
 // Start with Log.Append in log.go, then read scanLog in recover.go.
 //

@@ -448,8 +448,11 @@ func (l *Log) rollover(space int64) error {
 	if err != nil {
 		return l.fail("open the next segment", err)
 	}
-	if err := l.segment.clearEnd(); err != nil { // the seal's sync covers it
-		return errors.Join(l.fail("clear the end of the full segment", err), next.file.Close())
+	// A purge may leave most of the segment unused, and deletes its file anyway.
+	if l.unused.recycleFrom != noRecycling {
+		if err := l.segment.clearEnd(); err != nil { // the seal's sync covers it
+			return errors.Join(l.fail("clear the end of the full segment", err), next.file.Close())
+		}
 	}
 	var hs *hardState
 	// The segment is still empty, for example because the new block is too large for it. The seal

@@ -1,8 +1,6 @@
 package raftlog
 
 import (
-	"errors"
-	"io/fs"
 	"slices"
 
 	"raftbank/internal/storage/datadir"
@@ -22,7 +20,7 @@ import (
 // postponed.
 const maxMovedBytes = maxBlockBytes / 4
 
-// health is what an open log knows about damage to its segments.
+// health is what an open log knows about damage to its segments. A purge uses moved and floor too.
 type health struct {
 	checking bool   // true between BeginCheck and EndCheck
 	damage   string // description of the damage, or "" if none is known
@@ -41,6 +39,9 @@ func (h *health) note(segment uint64, damage error) {
 		h.moved = Start{}
 	}
 }
+
+// busy reports whether a check or a move past damage is in progress.
+func (h *health) busy() bool { return h.checking || h.damage != "" }
 
 // firstSegment returns the earliest segment that a checkpoint at an index may name.
 func (h *health) firstSegment(index uint64) uint64 {
@@ -68,30 +69,19 @@ func (l *Log) MovePastDamage(checkpoint Start) (due uint64, err error) {
 		return 0, err
 	}
 	if h.moved == (Start{}) {
-		return 0, l.moveToNewSegment()
+		return 0, l.moveFromDamage()
 	}
 	due = max(h.moved.Index, l.compacted.Index)
 	if checkpoint.Segment < h.moved.Segment || checkpoint.Index < due {
 		return due, nil
 	}
-	if err := l.removeBefore(h.moved.Segment); err != nil {
-		return 0, l.fail("remove a damaged segment", err)
-	}
-	*h = health{floor: h.moved}
-	l.compactToFloor()
-	return 0, nil
+	return 0, l.endMove()
 }
 
-// moveToNewSegment performs step 1, or does nothing if that has to be postponed.
-func (l *Log) moveToNewSegment() error {
-	commit := l.hs.commit
-	uncommitted := l.entries[commit-l.base:]
-	if commit == 0 || dataBytes(uncommitted) > maxMovedBytes {
+// moveFromDamage performs step 1, or does nothing if that has to be postponed.
+func (l *Log) moveFromDamage() error {
+	if !l.canMove() {
 		return nil
-	}
-	term, err := l.Term(commit)
-	if err != nil {
-		return err
 	}
 	if l.preparing != nil {
 		if err := l.awaitPreparation(); err != nil {
@@ -99,6 +89,24 @@ func (l *Log) moveToNewSegment() error {
 		}
 	}
 	l.spare = false // recreate the spare segment, which may be the damaged one
+	return l.moveToNewSegment()
+}
+
+// canMove reports whether step 1 is possible now. The log learns a commit index one turn after its
+// entries may have been applied, so Trim may have evicted entries that still count as uncommitted.
+func (l *Log) canMove() bool {
+	commit := l.hs.commit
+	return commit > 0 && commit >= l.base && dataBytes(l.entries[commit-l.base:]) <= maxMovedBytes
+}
+
+// moveToNewSegment performs step 1, which must be possible.
+func (l *Log) moveToNewSegment() error {
+	commit := l.hs.commit
+	uncommitted := l.entries[commit-l.base:]
+	term, err := l.Term(commit)
+	if err != nil {
+		return err
+	}
 	if err := l.rollover(blockAlign); err != nil {
 		return err
 	}
@@ -112,16 +120,33 @@ func (l *Log) moveToNewSegment() error {
 	return l.Mark()
 }
 
-// removeBefore durably removes all segments with a lower number. Their files may be damaged, so
+// endMove performs step 3.
+func (l *Log) endMove() error {
+	if err := l.removeBefore(l.health.moved.Segment); err != nil {
+		return l.fail("remove a segment", err)
+	}
+	l.health = health{floor: l.health.moved}
+	l.compactToFloor()
+	return nil
+}
+
+// removeBefore durably removes all segments with a lower number, including those that an
+// interrupted compaction has left before a gap. Their files may be damaged or have erased text, so
 // they are not recycled.
 func (l *Log) removeBefore(number uint64) error {
-	for l.segments[0].number < number {
-		err := l.unused.discard(l.dir, l.dir.File(datadir.Segments.Name(l.segments[0].number)))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	onDisk, err := datadir.Segments.In(l.dir.FS(), l.dir.Path())
+	if err != nil {
+		return err
+	}
+	for _, n := range onDisk {
+		if n >= number {
+			break
+		}
+		if err := l.unused.discard(l.dir, l.dir.File(datadir.Segments.Name(n))); err != nil {
 			return err
 		}
-		l.segments = slices.Delete(l.segments, 0, 1)
 	}
+	l.segments = slices.DeleteFunc(l.segments, func(s segmentInfo) bool { return s.number < number })
 	l.cached = nil
 	return l.dir.Sync()
 }

@@ -44,6 +44,8 @@ type unusedFiles struct {
 	extra    int      // how many files pool may have beyond poolSegments
 	surplus  []string // to be deleted
 	removing *removal // the deletion in progress, or nil
+	// recycleFrom is the first segment whose file may be recycled. A purge sets it.
+	recycleFrom uint64
 }
 
 // discard renames a segment's file so that Open ignores it, and queues it for deletion.
