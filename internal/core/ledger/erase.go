@@ -14,6 +14,7 @@ func (s *State) erase(r *codec.Reader) Result {
 	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
 	}
+	s.erased.last = s.index
 	known, ok := s.known(id)
 	if !ok {
 		return Result{Code: ResultNoEffect}
@@ -36,6 +37,7 @@ func (s *State) erase(r *codec.Reader) Result {
 func (s *State) eraseText(r Record) {
 	s.write(s.newRow(RowErase, Committed, s.audit.epoch), Operation{r}, nil)
 	s.erased.rows = append(s.erased.rows, erasedBy(&r)...)
+	s.erased.last = s.index
 	s.erased.announce(r)
 }
 

@@ -4,7 +4,13 @@ package ledger
 type erasures struct {
 	rows  []uint64      // to blank at the end of the current entry
 	watch *ErasureWatch // of the next erasure; nil until it is asked for
+	last  uint64        // see LastErasure
 }
+
+// LastErasure returns the index of the last entry that has erased text or asked to, or 0 if this
+// State has applied none since it was created or restored. An erasure counts even if it finds no
+// text, because the log also has the text of requests that wrote no row.
+func (s *State) LastErasure() uint64 { return s.erased.last }
 
 // ErasureWatch reports the erasures that a State has applied since WatchErasures was called. An
 // Archive may still have all or part of the erased text. A watch belongs to the State's goroutine.

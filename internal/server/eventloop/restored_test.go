@@ -34,7 +34,7 @@ func newRestoredSite(t *testing.T, seed uint64, backups string) *restoredSite {
 	s := &restoredSite{site: &site{
 		t: t, topology: &shard.Topology{OpeningBalance: siteOpening, Clusters: shard.DefaultTopology().Clusters[:2]},
 		keys:   &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
-		random: rand.New(rand.NewPCG(seed, 0)), segmentBytes: 8 << 10, nodes: map[shard.ServerID]*node{},
+		random: rand.New(rand.NewPCG(seed, 0)), segmentBytes: 8 << 10, everyBytes: 16 << 10, nodes: map[shard.ServerID]*node{},
 		paid: map[ledger.TransferID]shard.Account{}, sent: map[uint64]ledger.Transfer{}, leaders: map[[2]uint64]uint64{},
 	}}
 	for i, backup := range backups {

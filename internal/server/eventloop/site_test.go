@@ -51,8 +51,10 @@ type site struct {
 	leaders map[[2]uint64]uint64
 	// historyBytes is the size of the files of a history that begins from now on.
 	historyBytes int64
-	// scanBudget, logMemoryBytes and scrub are options of the servers that start from now on.
+	// These are options of the servers that start from now on.
 	scanBudget     int
+	purgeTicks     int
+	everyBytes     int64
 	logMemoryBytes int64
 	scrub          *ScrubOptions
 	// reply is the last of the replies to askConn.
@@ -76,6 +78,7 @@ type node struct {
 	replace, force bool
 	failed         error // why it stopped by itself
 	installs       int
+	checkpoints    int
 	aheadNs        int64 // how far the server's clock is ahead
 	reads          diskReads
 	held           []*replica.Worker
@@ -98,7 +101,7 @@ func newSite(t *testing.T, o siteOptions) *site {
 	s := &site{
 		t: t, topology: &shard.Topology{OpeningBalance: siteOpening, Clusters: []shard.Cluster{c}}, nodes: map[shard.ServerID]*node{},
 		keys:   &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
-		random: rand.New(rand.NewPCG(o.seed, 0)), segmentBytes: 8 << 10, watched: o.watched,
+		random: rand.New(rand.NewPCG(o.seed, 0)), segmentBytes: 8 << 10, everyBytes: 16 << 10, watched: o.watched,
 		paid: map[ledger.TransferID]shard.Account{}, sent: map[uint64]ledger.Transfer{}, leaders: map[[2]uint64]uint64{},
 	}
 	s.startAll(1)
@@ -174,7 +177,7 @@ func (s *site) start(id shard.ServerID) {
 		Store:        store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: filterBytes, HistoryBytes: s.historyBytes},
 		Log:          raftlog.Options{SegmentBytes: s.segmentBytes, MemoryBytes: s.logMemoryBytes},
 		Scrub:        s.scrub,
-		Checkpointer: store.CheckpointerOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
+		Checkpointer: store.CheckpointerOptions{EveryBytes: s.everyBytes, MaxLogBytes: s.maxLogBytes, PurgeTicks: s.purgeTicks},
 		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Search: index, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10, ScanBudget: s.scanBudget}},
 	})
 	if n.failed == nil {
@@ -217,6 +220,9 @@ func (s *site) runSteps(n *node) {
 			err = n.server.Log().Append(step.Output.HardState, step.Output.Entries, step.Output.Sync)
 		case Save:
 			err = n.server.Saved(step.Checkpoint.Run())
+			if step.Checkpoint.Last() {
+				n.checkpoints++
+			}
 		case Prepare:
 			step.Segment.Run()
 		case Work:

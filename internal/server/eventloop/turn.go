@@ -85,6 +85,10 @@ func (s *Server) Tick() error {
 	s.replica.Group.SetLongestRead(s.store.Reads().LongestTicks())
 	s.replica.Tick()
 	s.store.Tick()
+	// This comes before the scrub begins its next step, during which a purge has to wait.
+	if err := s.tickPurge(); err != nil {
+		return fmt.Errorf("remove erased text: %w", err)
+	}
 	s.tickScrub()
 	s.tickSums()
 	s.tickFileDamage()
@@ -102,6 +106,20 @@ func (s *Server) Tick() error {
 	if err := s.log.Mark(); err != nil {
 		return fmt.Errorf("mark the idle log: %w", err)
 	}
+	return nil
+}
+
+// tickPurge advances the removal of erased text from the files that an erasure does not rewrite.
+func (s *Server) tickPurge() error {
+	ended, err := s.checkpointer.TickPurge(s.replica.Group.PurgeLimit)
+	if err != nil || !ended {
+		return err
+	}
+	// An abandoned fetch may have left rows with the text. No fetch is running when a purge ends.
+	if err := s.intake.Drop(); err != nil {
+		return err
+	}
+	s.event(raftgroup.LevelInfo, "removed any erased text from the raft log and old checkpoints")
 	return nil
 }
 

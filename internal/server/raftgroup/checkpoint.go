@@ -70,6 +70,34 @@ func (g *Group) CompactionLimits() (all, live uint64) {
 	return all, live
 }
 
+// PurgeLimit returns the index up to which the log may be removed from the disk because it has
+// erased text. Unlike CompactionLimits, it does not wait for the members' checkpoints to reach that
+// index, which can take years in a small bank.
+//
+// It is 0 unless every member is up and has a checkpoint, which a member takes after an erasure. It
+// is also 0 during a split, the copy of a checkpoint or an alarm, and if the disk has no room for a
+// purge. Otherwise a leader keeps the entries that a member lacks. A follower cannot know which
+// those are, and keeps only what it has in memory.
+func (g *Group) PurgeLimit() uint64 {
+	paused, _ := g.CheckpointRules()
+	if paused || g.feeder.hasPin || g.fetcher.active || g.Alarm() != "" || g.DiskNearlyFull() {
+		return 0
+	}
+	limit := g.disk.lastIndex()
+	for _, id := range g.members.all {
+		if id == g.id {
+			continue
+		}
+		if g.checkpoints.reach[id] == 0 || !g.reportsCheckpoints(id) {
+			return 0
+		}
+		if g.IsLeader() {
+			limit = min(limit, g.progress(id).Match)
+		}
+	}
+	return limit
+}
+
 // reportsCheckpoints reports whether a member belongs to this cluster, and has reported a
 // checkpoint within Options.SilentTicks.
 func (g *Group) reportsCheckpoints(id uint64) bool {

@@ -31,6 +31,8 @@ type runningCheckpoint struct {
 	job    *Job   // the job that is running, or nil
 	// compressor is nil below compressLevel.
 	compressor *pageCompressor
+	// compactsTable makes the last job remove the earlier checkpoints from the table's files.
+	compactsTable bool
 }
 
 // Busy reports whether a checkpoint is under way.
@@ -98,6 +100,7 @@ func (s *Store) lastJob() *Job {
 	j.files, j.newFiles = s.history.takeUnsynced()
 	j.level = ledger.SavedLevel(c.frozen.Head())
 	j.indexed = min(c.to.Rows, s.index.state.indexed)
+	j.compactsTable = c.compactsTable
 	j.rest = []pendingKeys{
 		s.settings.save(c.to.Rows),
 		s.refunds.save(),
@@ -140,6 +143,8 @@ type Job struct {
 	newFiles bool           // whether the history's directory must be synced too
 	level    uint32         // the format level of the checkpoint
 	indexed  uint64         // as indexState.indexed
+	// compactsTable is as in runningCheckpoint.
+	compactsTable bool
 }
 
 // Last reports whether the checkpoint is durable once this job has run.
@@ -171,7 +176,13 @@ func (j *Job) Run() error {
 	// Record the checkpoint in CHECKPOINT before the log is compacted, so that checkDurable can
 	// detect its loss.
 	body := binary.LittleEndian.AppendUint64(nil, j.to.Index)
-	return j.store.dir.Write(j.store.inDir(durableName), durableMagic, body)
+	if err := j.store.dir.Write(j.store.inDir(durableName), durableMagic, body); err != nil {
+		return err
+	}
+	if t, ok := table.(*pebbleTable); ok && j.compactsTable {
+		return t.compact(checkpointKey)
+	}
+	return nil
 }
 
 // batch returns the job's keys in ascending order, each once. Those of pages sort before all others.

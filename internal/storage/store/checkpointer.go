@@ -33,6 +33,10 @@ type CheckpointerOptions struct {
 	// MaxLogBytes limits the log that is retained for unresponsive members. Beyond it, compaction
 	// ignores them. Default 1 GiB.
 	MaxLogBytes int64
+	// PurgeTicks is the time from an erasure to the purge that removes its text from the log and
+	// from old checkpoints. Place adds up to half as much again. Default 12,000, which is 10
+	// minutes.
+	PurgeTicks int
 	// Place is this replica's position among the Places replicas of its shard. All of them see the
 	// same log, and Place keeps them from making their checkpoints at the same time.
 	Place, Places int
@@ -65,6 +69,7 @@ type Checkpointer struct {
 	// paused and due are set by Schedule.
 	paused bool
 	due    uint64
+	purge  purge
 }
 
 // NewCheckpointer returns a Checkpointer for s and for l, which must have been opened at the
@@ -76,11 +81,15 @@ func NewCheckpointer(s *Store, l *raftlog.Log, o CheckpointerOptions) *Checkpoin
 	if o.MaxLogBytes == 0 {
 		o.MaxLogBytes = defaultMaxLogBytes
 	}
+	if o.PurgeTicks == 0 {
+		o.PurgeTicks = defaultPurgeTicks
+	}
 	k := &Checkpointer{store: s, log: l, every: o.EveryBytes, maxLogBytes: o.MaxLogBytes, rows: s.history.Len()}
 	k.place, k.places = uint64(o.Place), uint64(max(1, o.Places))
 	// Log.Appended includes the log that was loaded at startup. That counts toward the first
 	// checkpoint, because the next restart would replay it again.
 	k.next = uint64(o.EveryBytes) + uint64(o.EveryBytes)*k.place/k.places
+	k.purge = purge{delayTicks: o.PurgeTicks + o.PurgeTicks/2*o.Place/int(k.places), inherited: s.last.Index}
 	if hs, _, err := l.InitialState(); err == nil {
 		k.startCommit = hs.GetCommit()
 	}
@@ -117,18 +126,28 @@ func (k *Checkpointer) Step(all, live uint64) (*Job, error) {
 		return nil, err
 	}
 	due = due || pastDamage != 0 && applied >= pastDamage
+	due = due || k.purge.needsCheckpoint(&k.store.last, applied)
 	if !k.store.Busy() && due && !k.paused && applied >= k.startCommit {
 		k.began = k.log.Appended()
 		k.staggered = k.delayed && k.began >= k.next
 		k.next = k.began + uint64(k.every)
 		// Begin has just copied all state that is not in pages. To keep the step short, pages are
 		// encoded from the next step on.
-		return nil, k.store.Begin(k.log.SegmentFor(applied))
+		return nil, k.begin(applied)
 	}
 	rows := k.store.history.Len()
 	n := stepPages + int(rows-k.rows)/stepRows
 	k.rows = rows
 	return k.store.Step(n), nil
+}
+
+// begin begins a checkpoint of the state, which has applied that index.
+func (k *Checkpointer) begin(applied uint64) error {
+	if err := k.store.Begin(k.log.SegmentFor(applied)); err != nil {
+		return err
+	}
+	k.store.running.compactsTable = k.purge.compactsTable(applied)
+	return nil
 }
 
 // compact compacts the log up to index, unless it has done so already or the scrub is reading the
@@ -149,6 +168,9 @@ func (k *Checkpointer) Done(j *Job) Checkpoint {
 		k.delayNext(j.bytes)
 	}
 	k.store.Done(j)
+	if j.compactsTable {
+		k.purge.stage = purgeRemoving
+	}
 	return k.store.last
 }
 

@@ -122,4 +122,5 @@
 //
 //   - Deciding when a history file is packed: tick in packer.go.
 //   - Erasing text in a packed history file: erasePacked in packederase.go.
+//   - Removing erased text from the log and from old checkpoints: TickPurge in purge.go.
 package store

@@ -136,8 +136,11 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 		return nil, errors.Join(err, h.Close())
 	}
 	h.synced = len(h.files)
-	if err := h.removePacking(); err != nil {
-		return nil, errors.Join(err, h.Close())
+	// A crash may have left these copies of blocks, which a later erasure would miss.
+	for _, name := range []string{packingName, erasingName + datadir.TempSuffix} {
+		if err := h.removeIfPresent(name); err != nil {
+			return nil, errors.Join(err, h.Close())
+		}
 	}
 	if err := h.recoverErasure(); err != nil {
 		return nil, errors.Join(err, h.Close())

@@ -149,7 +149,7 @@ func (j *packJob) cancel() error {
 		return nil
 	}
 	j.ended = true
-	return j.from.removePacking()
+	return j.from.removeIfPresent(packingName)
 }
 
 // close cancels the job if it has not ended, and releases its output. No step may be running.
@@ -161,9 +161,9 @@ func (j *packJob) close() error {
 	return err
 }
 
-// removePacking removes the output of a packJob that did not finish, if there is one.
-func (h *History) removePacking() error {
-	name := h.fs.PathJoin(h.path, packingName)
+// removeIfPresent removes a temporary file from the history's directory.
+func (h *History) removeIfPresent(file string) error {
+	name := h.fs.PathJoin(h.path, file)
 	if _, err := h.fs.Stat(name); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

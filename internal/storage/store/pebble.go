@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -298,6 +299,19 @@ func (t *pebbleTable) writeRun(r Run, add addFunc) error {
 
 // Flush implements Table.
 func (t *pebbleTable) Flush() error { return t.call("flush id index", t.db.Flush) }
+
+// compact removes the overwritten values of a key from the files, except those that a View can
+// read. It gives up if the table is damaged, because such a table compacts nothing.
+func (t *pebbleTable) compact(key []byte) error {
+	damage := &t.failure.damage
+	err := t.call("compact id index", func() error {
+		return t.db.Compact(damage.intact, key, slices.Concat(key, []byte{0}), false)
+	})
+	if errors.Is(err, context.Canceled) || damage.tolerate(err) {
+		return nil
+	}
+	return err
+}
 
 // Close implements Table. If a call is still blocked after a failure, Close gives up and leaves
 // Pebble open until the process exits, because that call might resume and must not find the

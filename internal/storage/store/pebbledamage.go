@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"sync/atomic"
 
@@ -17,6 +18,10 @@ type pebbleDamage struct {
 	// may be waiting for a compaction.
 	tolerated atomic.Bool
 	found     atomic.Pointer[string] // describes the first damage that Pebble has met
+	// intact is cancelled once found is set. That ends the wait for a compaction that will never
+	// run.
+	intact context.Context
+	cancel context.CancelFunc
 }
 
 // tolerate reports whether an error of Pebble is damage that the table lives with, and records it.
@@ -25,6 +30,7 @@ func (d *pebbleDamage) tolerate(err error) bool {
 		return false
 	}
 	d.found.CompareAndSwap(nil, new(datadir.DamageText(err)))
+	d.cancel()
 	return true
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -34,7 +35,9 @@ type pebbleFailure struct {
 }
 
 func newPebbleFailure(path string) *pebbleFailure {
-	return &pebbleFailure{path: path, seen: make(chan struct{}), fatal: make(chan struct{})}
+	p := &pebbleFailure{path: path, seen: make(chan struct{}), fatal: make(chan struct{})}
+	p.damage.intact, p.damage.cancel = context.WithCancel(context.Background())
+	return p
 }
 
 func (p *pebbleFailure) note(err error) {

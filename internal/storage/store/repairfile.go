@@ -91,7 +91,7 @@ func (h *History) repairPacked(file uint64, blocks []uint64, c Copy) error {
 	}
 	if err != nil {
 		_ = out.Close() // the file is deleted
-		if err := h.removePacking(); err != nil {
+		if err := h.removeIfPresent(packingName); err != nil {
 			return err
 		}
 		return h.unlessDiskFull(file, err)
