@@ -85,6 +85,7 @@ var marks = []string{
 	"storage: erased text in a packed file",
 	"storage: found an id in an older tier of buckets",
 	"storage: installed another replica's checkpoint",
+	"storage: purged erased text from the log",
 	"storage: read a compressed page of accounts",
 	"storage: refused a damaged log",
 	"storage: refused a damaged part of a checkpoint",

@@ -133,6 +133,7 @@ type plan struct {
 	segmentBytes              int64  // the size of a log segment
 	checkpointBytes           int64  // how much the log grows between checkpoints
 	logMemory, historyBytes   int64  // the log's memory budget, and the size of a history file
+	purgeTicks                int    // from an erasure to its purge; 0 is the default, which no run reaches
 	ids                       idPlan
 	fetches                   fetchPlan
 	prepareCrash              float64 // chance of a crash while a log segment is prepared
@@ -205,6 +206,7 @@ func drawPlan(o Options, rng random) plan {
 	if o.Pack {
 		p.historyBytes = min(p.historyBytes, 32<<10)
 	}
+	p.purgeTicks = pick(newRandom(o.Seed, "purge"), []int{0, 0, 4, 40})
 	p.ids = drawIDs(o, pick(rng, []int{4, 64, 512}))
 	p.fetches = drawFetches(o, p.segmentBytes)
 	if slices.Contains(p.faults, faultDiskCrash) {

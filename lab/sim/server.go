@@ -239,7 +239,7 @@ func (s *server) open() {
 			JobBytes: checkpointJobBytes(s.w.o.Seed),
 		},
 		Log:          raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
-		Checkpointer: store.CheckpointerOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
+		Checkpointer: store.CheckpointerOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes, PurgeTicks: p.purgeTicks},
 		Scrub:        s.scrubOptions(),
 		Intake:       store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{

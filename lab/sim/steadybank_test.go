@@ -39,6 +39,7 @@ func newSteadyBank(t *testing.T, roundTripUs int64, changes ...func(*plan)) *ste
 	p.delayMinUs, p.delayMaxUs = roundTripUs/2, roundTripUs/2
 	p.fsyncUs = millisecond
 	p.opening = 1000
+	p.purgeTicks = 0
 	p.thinkUs = 1e6 * second // so long that the client starts no random operations
 	for _, change := range changes {
 		change(&p)

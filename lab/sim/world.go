@@ -268,6 +268,7 @@ func (w *world) runLivenessPhase() {
 		w.settleAfterLingering()
 	}
 	w.awaitRepairs()
+	w.awaitPurges()
 	if !w.stopped {
 		w.check.atEnd()
 	}
