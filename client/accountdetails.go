@@ -51,8 +51,7 @@ func (c *Client) hasSettings(ctx context.Context, a Account, v *Settings) (bool,
 const eraseAttempts = 8
 
 // EraseMetadata permanently erases an account's metadata, also that of a closed account. erased is
-// false if there was none. As with EraseText, the text remains in the cluster's log until that is
-// truncated, and in earlier backups.
+// false if there was none. As with Erase, the text remains in earlier backups.
 //
 // Errors: as those of ChangeAccount.
 func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err error) {

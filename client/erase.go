@@ -47,8 +47,8 @@ type Erased struct {
 }
 
 // Erase permanently erases the Note of transfers and holds on every cluster, including Note.ID, the
-// text of the sender's id. Amounts, accounts and the ID are kept. The text remains in the clusters'
-// logs until they are truncated, and in earlier backups.
+// text of the sender's id. Amounts, accounts and the ID are kept. While all servers are up, the
+// text leaves their files within an hour. It remains in earlier backups.
 //
 // To find the operations of accounts, Erase reads the whole history. For ids, it reads only the
 // part that the search index does not cover. Only ctx limits how long that takes. If the error is

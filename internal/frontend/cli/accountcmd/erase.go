@@ -30,8 +30,7 @@ func NewEraseCmd(a *app.App) *cobra.Command {
 			"For an account, the clusters read their whole history, which takes long in a large bank. Repeat --account "+
 			"to search for many accounts at once. If the command fails or "+
 			"is interrupted, run it again.\n\n"+
-			"The text remains in the Raft logs until they are overwritten, which takes up to about 256 MiB of new "+
-			"entries (1 GiB with a million accounts), and longer while a server is down. It also remains in backups. To remove it there, take a new "+
+			"While all servers are up, the text leaves their files within an hour. It remains in backups. To remove it there, take a new "+
 			"backup, and then run \"raftbank backup prune\". If you restore a backup from before the erasure, erase the text again.",
 		func(ctx context.Context, args []string) error { return erase(ctx, a, args, accounts, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs
