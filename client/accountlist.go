@@ -52,9 +52,8 @@ type AccountQuery struct {
 // one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
 // last can be short or empty.
 //
-// A list of one owner waits up to 0.5 s for unfinished transfers between clusters on its accounts,
-// and then shows them as pending. Lists of several owners, and those with Sort, Text or Metadata,
-// do not wait, so they can briefly lack a committed transfer.
+// A list waits about 0.5 s at most for unfinished transfers between clusters, and then shows them as
+// pending.
 //
 // With q.Sort, it examines all accounts and returns the first q.Limit in that order, without further
 // pages. A ranking is not a snapshot: each balance is read once, at some moment during the call, so

@@ -90,6 +90,30 @@ func TestOwnerListIncludesAnAcknowledgedPayment(t *testing.T) {
 	}
 }
 
+func TestPlainListIncludesAnAcknowledgedPayment(t *testing.T) {
+	// The payee is not on the first page.
+	b := newOwnerBank(t)
+	b.pay(b.owner + ":b")
+	require.Len(t, b.listed(b.list(query.AccountsArgs{AccountList: firstPage(1)})), 1)
+
+	// The first page has settled the payment for the later ones too.
+	require.Equal(t, "7", b.balanceAt(b.leader(1), b.numbers[b.owner+":b"]))
+}
+
+func TestRankingAndMetadataSearchWaitAsAPlainListDoes(t *testing.T) {
+	for name, request := range map[string]wire.Message{
+		"a ranking": query.Ranking.With(query.RankingArgs{Query: query.Encode(serverapi.RankingQuery{})}).Message(wire.Header{}, true),
+		"a search":  query.AccountSearch.With(query.AccountSearchArgs{Query: query.Encode(serverapi.AccountSearch{})}).Message(wire.Header{}, true),
+	} {
+		b := newOwnerBank(t)
+		b.dropInquiries()
+		b.pay(b.owner + ":b")
+		b.call(b.leader(1), request)
+		b.settle()
+		require.Equal(t, 1, b.replicas[b.leader(1)].settling.count[settleRead], name)
+	}
+}
+
 func TestOwnerListIsFilteredAfterItsWait(t *testing.T) {
 	// The owner's last account is overdrawn by a payment that is still prepared.
 	b := newOwnerBank(t)
@@ -131,16 +155,18 @@ func TestOtherQueriesForAccountsDoNotWait(t *testing.T) {
 	payee := b.owner + ":b"
 	b.pay(payee)
 
+	nextPage := firstPage(0)
+	nextPage.Cursor = b.owner
 	identity := query.AccountList{Options: wire.AccountOptions{Identity: true}}
 	for name, a := range map[string]query.AccountsArgs{
-		"another owner":           {Prefix: b.neighbour + ":", AccountList: firstPage(0)},
-		"an earlier page":         {Prefix: b.owner + ":", AccountList: firstPage(1)},
-		"the bare name":           {Names: []string{b.owner}, AccountList: firstPage(0)},
-		"several owners":          {Prefix: "user-", AccountList: firstPage(0)},
-		"a lookup of a name":      {Names: []string{payee}, AccountList: identity},
-		"an old client's lookup":  {Names: []string{payee}},
-		"a lookup of a number":    {Accounts: []shard.Account{b.numbers[payee]}, AccountList: firstPage(0)},
-		"a list without metadata": {Prefix: b.owner + ":"},
+		"another owner":            {Prefix: b.neighbour + ":", AccountList: firstPage(0)},
+		"an earlier page":          {Prefix: b.owner + ":", AccountList: firstPage(1)},
+		"the bare name":            {Names: []string{b.owner}, AccountList: firstPage(0)},
+		"a plain list's next page": {AccountList: nextPage},
+		"a lookup of a name":       {Names: []string{payee}, AccountList: identity},
+		"an old client's lookup":   {Names: []string{payee}},
+		"a lookup of a number":     {Accounts: []shard.Account{b.numbers[payee]}, AccountList: firstPage(0)},
+		"a list without metadata":  {Prefix: b.owner + ":"},
 	} {
 		require.Len(t, b.replies[b.list(a)], 1, name)
 	}

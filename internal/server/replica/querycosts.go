@@ -65,6 +65,10 @@ func rowsCost(_ *Replica, a query.RowsArgs) cost {
 // accountsCost gives lookups by name or number their own class, because payments wait for them.
 func accountsCost(r *Replica, a query.AccountsArgs) cost {
 	named := len(a.Names) + len(a.Accounts)
+	settling := 0
+	if isPlainList(a) {
+		settling = firstPageWork(r, a.AccountList)
+	}
 	switch o := a.Options; {
 	case named > 0 && o.Metadata:
 		return readCost(rowsWork * named)
@@ -73,9 +77,9 @@ func accountsCost(r *Replica, a query.AccountsArgs) cost {
 	case named > 0:
 		return cost{work: jsonWork + rowsWork*named, class: nameQuery}
 	case a.Currency != 0 || o.ByState || o.Overdrawn:
-		return listCost(0, rowsWork*view.Lines(a.Limit)+min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)
+		return listCost(settling, rowsWork*view.Lines(a.Limit)+min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)
 	}
-	return listCost(0, rowsWork*view.Lines(a.Limit))
+	return listCost(settling, rowsWork*view.Lines(a.Limit))
 }
 
 func holdsCost(r *Replica, a query.HoldsArgs) cost {
@@ -109,17 +113,30 @@ func searchCost(_ *Replica, a query.SearchArgs) cost {
 
 // totalsCost includes encoding the answer, which grows with the number of periods in the request.
 func totalsCost(r *Replica, a query.TotalsArgs) cost {
-	return readCost(len(a.Query)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork)
+	return readCost(len(a.Query)/periodBytesWork + settleAllWork(r))
+}
+
+// settleAllWork is the work of the first round of settleAll.
+func settleAllWork(r *Replica) int {
+	return min(r.state.PreparedCount(), maxSettledAtOnce) / settledWork
+}
+
+// firstPageWork is the work of awaitFirstPage.
+func firstPageWork(r *Replica, list query.AccountList) int {
+	if list.Cursor != "" {
+		return 0
+	}
+	return settleAllWork(r)
 }
 
 func accountSearchCost(r *Replica, a query.AccountSearchArgs) cost {
 	scanned := min(r.state.Customers(), ledger.MaxAccountsScanned)
-	return listCost(len(a.Query)/jsonBytesWork+scanned/placesWork, rowsWork*view.Lines(a.Limit))
+	return listCost(len(a.Query)/jsonBytesWork+scanned/placesWork+firstPageWork(r, a.AccountList), rowsWork*view.Lines(a.Limit))
 }
 
 func rankingCost(r *Replica, a query.RankingArgs) cost {
 	scanned := min(r.state.Customers(), ledger.MaxAccountsScanned)
-	return listCost(len(a.Query)/jsonBytesWork, rowsWork*view.Lines(a.Limit)+scanned/filterWork)
+	return listCost(len(a.Query)/jsonBytesWork+firstPageWork(r, a.AccountList), rowsWork*view.Lines(a.Limit)+scanned/filterWork)
 }
 
 func chartCost(r *Replica, _ query.AtTime) cost {

@@ -14,7 +14,7 @@ var queryTable = byKind(
 	serves(query.Statement, statementCost, awaitStatement, (*view.View).Statement),
 	serves(query.Transfer, byIDCost, noWait, view.Prefetching(view.WantTransfer, (*view.View).TransferByID)),
 	serves(query.Events, eventsCost, noWait, (*view.View).Events),
-	serves(query.Accounts, accountsCost, awaitOwnerList, view.Prefetching(view.WantMetadata, (*view.View).Accounts)),
+	serves(query.Accounts, accountsCost, awaitAccounts, view.Prefetching(view.WantMetadata, (*view.View).Accounts)),
 	serves(query.Holds, holdsCost, awaitForcedCaptures, view.Prefetching(view.WantHolds, (*view.View).Holds)),
 	serves(query.Closing, closingCost, noWait, view.Prefetching(view.WantClosing, (*view.View).Closing)),
 	serves(query.Rows, rowsCost, noWait, (*view.View).Rows),
@@ -31,8 +31,8 @@ var queryTable = byKind(
 
 	serves(query.Search, searchCost, noWait, view.Prefetching(view.WantNamed, (*view.View).Search)),
 	serves(query.PaymentTotals, totalsCost, awaitTotals, (*view.View).PaymentTotals),
-	serves(query.AccountSearch, accountSearchCost, noWait, (*view.View).SearchAccounts),
-	serves(query.Ranking, rankingCost, noWait, (*view.View).Ranking),
+	serves(query.AccountSearch, accountSearchCost, awaitAccountSearch, (*view.View).SearchAccounts),
+	serves(query.Ranking, rankingCost, awaitRanking, (*view.View).Ranking),
 
 	serves(query.Chart, chartCost, awaitTime, (*view.View).ChartCopy),
 	serves(query.TrialBalance, reportCost, noWait, (*view.View).TrialBalance),

@@ -47,7 +47,7 @@ func awaitForcedCaptures(q *pendingQuery, a query.HoldsArgs) {
 }
 
 func awaitTotals(q *pendingQuery, _ query.TotalsArgs) {
-	q.r.settleForTotals(q.call, q.answer, func() {
+	q.r.settleAll(q.call, q.answer, func() {
 		q.unsettled = true
 		q.answer()
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
@@ -42,7 +43,7 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 	r.options.Search = oldestVoteIndex{}
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: kind, Strong: true, Text: string(view.Encode(query))})
 	b.settle()
-	b.tick(totalsTimeoutTicks + giveUpEveryTicks)
+	b.tick(settleAllTicks + giveUpEveryTicks)
 	for j := r.NextWorker(); j != nil; j = r.NextWorker() {
 		j.Run()
 		r.WorkerDone(j)
@@ -77,4 +78,22 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 	} {
 		require.Equal(t, c.behind, askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, c.query).Behind, "%+v", c.query)
 	}
+}
+
+// A busy cluster always has many prepared transfers. That must not make its totals fail.
+func TestTotalsSettleManyTransfersInRounds(t *testing.T) {
+	b := newBank(t).boot()
+	prepare := &wire.PrepareRequest{}
+	for i := range maxSettledAtOnce + 10 {
+		x := ledger.Transfer{ID: ledger.TransferID{1, byte(i), byte(i >> 8)}, Debit: shard.Account(1 + i/5), Credit: 1003, Amount: ledger.Units(1)}
+		prepare.Records = append(prepare.Records, x.Record())
+		prepare.Digests = append(prepare.Digests, ledger.DigestOf(x.Record()))
+	}
+	for _, s := range []shard.ID{1, 2} {
+		b.ask(b.leader(s), new(*prepare))
+		require.Greater(t, b.replicas[b.leader(s)].state.PreparedCount(), maxSettledAtOnce)
+	}
+
+	totals := askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}})
+	require.False(t, totals.Behind)
 }
