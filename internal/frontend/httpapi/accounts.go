@@ -213,7 +213,7 @@ func answerAccount(b bank.Account, err error) (*body[accountAnswer], error) {
 
 // accountsRequest chooses a page of accounts.
 type accountsRequest struct {
-	Names []string `query:"names" minItems:"1" maxItems:"100" doc:"Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas. It can be combined only with at, and cannot be exported. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot."`
+	Names []string `query:"names" minItems:"1" maxItems:"100" doc:"Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas or in repeated parameters. It can be combined only with at, and cannot be exported. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot."`
 
 	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Return only the accounts of this owner."`
 	Prefix   string `query:"prefix" minLength:"1" maxLength:"64" doc:"Return only accounts whose names start with this prefix."`

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -158,6 +159,7 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 			p.write(w)
 			return
 		}
+		joinLists(r.URL)
 		next(ctx)
 	})
 	if op.Method != http.MethodGet {
@@ -167,8 +169,8 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 }
 
 // refuseIgnoredInput refuses input that huma would silently ignore: an unexpected body, and query
-// parameters that are empty, repeated or malformed. Such input could contain an instruction such as
-// "dry_run", on which the caller relies.
+// parameters that are empty, malformed, or repeated without being lists. Such input could contain an
+// instruction such as "dry_run", on which the caller relies.
 func refuseIgnoredInput(r *http.Request, hasBody bool) *Problem {
 	if !hasBody && r.ContentLength != 0 && !emptyBody(r.Body) {
 		return invalid("%s %s does not accept a request body", r.Method, r.URL.Path)
@@ -182,9 +184,9 @@ func refuseIgnoredInput(r *http.Request, hasBody bool) *Problem {
 	}
 	for name, values := range query {
 		switch {
-		case len(values) > 1:
+		case len(values) > 1 && !slices.Contains(listParameters, name):
 			return invalid("query.%s: given more than once", name)
-		case values[0] == "" && name != "after": // an empty cursor selects the first page
+		case slices.Contains(values, "") && name != "after": // an empty cursor selects the first page
 			return invalid("query.%s: must not be empty", name)
 		}
 	}

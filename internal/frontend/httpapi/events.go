@@ -24,7 +24,7 @@ const (
 // EventFilter says which events are wanted.
 type EventFilter struct {
 	After string   `query:"after" maxLength:"2000" example:"now" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
-	Types []string `query:"types" enum:"committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed,text_erased,hold_adjusted" minItems:"1" doc:"The types of events to return. The default is committed. All types share their positions."`
+	Types []string `query:"types" enum:"committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed,text_erased,hold_adjusted" minItems:"1" doc:"The types of events to return, separated by commas or in repeated parameters. The default is committed. All types share their positions."`
 
 	AllowUnnamed bool `query:"allow_unnamed" doc:"Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'."`
 }
