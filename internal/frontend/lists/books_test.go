@@ -69,8 +69,8 @@ func TestRowsOfAJournal(t *testing.T) {
 	p.Forced = true
 	p.Actor = client.Actor{By: "ann", Via: "web"}
 	wantTable(t, Journal, booksFormat.Postings(&p), `
-a,K,2026-03-01,2026-04-02T09:00:00.000000Z,ana,liability,10.00,EUR,March,,true,,,true,ann,web,
-a,K,2026-03-01,2026-04-02T09:00:00.000000Z,@vat,liability,-10.00,EUR,March,,true,,,true,ann,web,
+a,K,2026-03-01,2026-04-02T09:00:00.000000000Z,ana,liability,10.00,EUR,March,,true,,,true,ann,web,
+a,K,2026-03-01,2026-04-02T09:00:00.000000000Z,@vat,liability,-10.00,EUR,March,,true,,,true,ann,web,
 `)
 }
 

@@ -162,8 +162,9 @@ func (f Format) money(currency string) func(minorUnits string) string {
 	return func(minorUnits string) string { return human.Decimal(minorUnits, places) }
 }
 
-// TimeLayout has a fixed width, so that cells with the same offset sort in the order of time.
-const TimeLayout = "2006-01-02T15:04:05.000000Z07:00"
+// TimeLayout has a fixed width, so that cells with the same offset sort in the order of time. It
+// has all digits, so that a balance at an exported commit time includes that payment.
+const TimeLayout = "2006-01-02T15:04:05.000000000Z07:00"
 
 func (f Format) time(t time.Time) string {
 	if t.IsZero() {

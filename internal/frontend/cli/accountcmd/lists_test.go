@@ -246,7 +246,7 @@ func (l exportedList) compare(t *testing.T, command, route map[string]map[string
 			y, inRoute := b[name]
 			at, err := time.Parse(time.RFC3339, x)
 			if err == nil && name != "known_at" { // the command line has the local zone
-				x = at.UTC().Format("2006-01-02T15:04:05.000000Z")
+				x = at.UTC().Format("2006-01-02T15:04:05.000000000Z")
 			}
 			switch {
 			case inCommand != inRoute && !slices.Contains(strings.Fields(l.own), name):

@@ -39,7 +39,7 @@ func TestDatastoreHasWholeTextsAndTimes(t *testing.T) {
 	rows := clitest.CSVOf(t, clitest.MustRun(t, revokedAtPageEnd{clitest.NewMemBank(t)}, "datastore", "-o", "csv"))
 	for i, want := range [][]string{
 		{"text", "time"},
-		{`all tokens of "shop"`, "1970-01-02T00:00:00.000000Z"},
+		{`all tokens of "shop"`, "1970-01-02T00:00:00.000000000Z"},
 		{"time zone: Europe/Berlin", ""},
 		{"", ""},
 	} {
