@@ -9,7 +9,6 @@ import (
 	"raftbank/client"
 )
 
-// A search is complete only if no page names a silent cluster, or one whose index is behind.
 func ExampleClient_Search() {
 	ctx := context.Background()
 	bank, err := client.Open(ctx, servers)
@@ -25,9 +24,6 @@ func ExampleClient_Search() {
 		}
 		for _, t := range page.Transfers {
 			fmt.Println(t.CommittedAt, t.Note.Reference, t.Parts[0].Amount)
-		}
-		if len(page.Silent)+len(page.Behind) > 0 {
-			fmt.Println("payments may be missing from", page.Silent, page.Behind)
 		}
 		q.Cursor = page.Next
 		if page.Next == "" {

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"raftbank/internal/client/forecast"
@@ -46,9 +44,6 @@ func (s *paymentSample) read(ctx context.Context, search func(context.Context, S
 		page, err := search(ctx, q)
 		if err != nil {
 			return fmt.Errorf("recent payments cannot be read: %w", err)
-		}
-		if missing := slices.Concat(page.Silent, page.Behind); len(missing) > 0 {
-			return fmt.Errorf("recent payments of %s are missing from the search", strings.Join(missing, ", "))
 		}
 		for i := range page.Transfers {
 			t := &page.Transfers[i]

@@ -11,23 +11,19 @@ import (
 
 func TestSampleIsBoundedAndComplete(t *testing.T) {
 	for _, second := range []struct {
-		coverage Coverage
-		err      error
-		usable   bool
+		err    error
+		usable bool
 	}{
 		{usable: true},
-		{coverage: Coverage{Silent: []string{"C2"}}},
-		{coverage: Coverage{Behind: []string{"C2"}}},
 		{err: ErrUnavailable},
 	} {
-		// The pages never end. From the second on, they have the coverage or error under test.
+		// The pages never end. From the second on, they have the error under test.
 		var s paymentSample
 		err := s.read(t.Context(), func(_ context.Context, q SearchQuery) (SearchPage, error) {
 			page := SearchPage{Transfers: make([]FoundTransfer, min(q.Limit, 700)), Next: "more"}
 			if q.Cursor == "" {
 				return page, nil
 			}
-			page.Coverage = second.coverage
 			return page, second.err
 		})
 		require.Equal(t, second.usable, err == nil, "%+v: %v", second, err)

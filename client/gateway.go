@@ -130,14 +130,14 @@ func (g Gateway) getTransfer(ctx context.Context, text string, forDisplay bool) 
 	if err != nil {
 		return VisibleTransfer{}, err
 	}
-	r, err := g.Bank.GetTransfer(ctx, id)
+	r, err := orPartial(g.Bank.GetTransfer(ctx, id))
 	sender := g.Owner == "" || r.Outcome != NotFound
 	key, mayBeKey := asKey(text, id)
 	switch {
 	case err != nil || !mayBeKey:
 	case r.Outcome == NotFound:
 		id = key
-		r, err = g.Bank.GetTransfer(ctx, id)
+		r, err = orPartial(g.Bank.GetTransfer(ctx, id))
 	case forDisplay && r.Error != nil && r.Outcome == "": // no cluster that has answered has the id
 		return g.getByKeyDuringOutage(ctx, key, &r)
 	}
@@ -200,7 +200,7 @@ func (g Gateway) ReadTransfer(ctx context.Context, text string) (VisibleTransfer
 // byID, the incomplete lookup of the same text as an id. The owner's cluster is one of them.
 // Otherwise it returns the error of byID.
 func (g Gateway) getByKeyDuringOutage(ctx context.Context, key ID, byID *TransferRecord) (VisibleTransfer, error) {
-	r, err := g.Bank.GetTransfer(ctx, key)
+	r, err := orPartial(g.Bank.GetTransfer(ctx, key))
 	if err != nil {
 		return VisibleTransfer{}, err
 	}
@@ -261,7 +261,7 @@ func (g Gateway) idToCancel(ctx context.Context, text string) (ID, error) {
 	if err != nil || !ambiguous {
 		return id, err
 	}
-	r, err := g.Bank.GetTransfer(ctx, key)
+	r, err := orPartial(g.Bank.GetTransfer(ctx, key))
 	switch note := ParseNote(r.Text); {
 	case err != nil:
 		return id, err

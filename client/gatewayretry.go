@@ -69,7 +69,7 @@ func (g Gateway) RestoreNotes(ctx context.Context, results ...*Result) {
 		if ctx.Err() != nil {
 			return
 		}
-		if record, err := g.Bank.GetTransfer(ctx, r.Transfer.ID); err == nil && record.Error == nil {
+		if record, err := g.Bank.GetTransfer(ctx, r.Transfer.ID); err == nil {
 			stored := ParseNote(record.Text)
 			r.Transfer.Note = stored
 			if r.Outcome == Committed && !stored.sameText(&sent) {

@@ -23,12 +23,24 @@ import (
 // other shards, and not at all for one that is known to be down.
 //
 // The outcome is NotFound if no shard had a record of the id when the call began. The transfer may
-// still arrive; use Cancel to prevent that. TransferRecord.Error is set if the outcome depends on a
-// shard that did not answer.
+// still arrive; use Cancel to prevent that.
 //
-// Errors: ErrClosed.
+// Errors: ErrClosed; ErrUnavailable if the outcome depends on a shard that did not answer. The record
+// then has what the other shards know, and that error in TransferRecord.Error.
 func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error) {
-	return withCurrentTable(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
+	r, err := withCurrentTable(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
+	if err == nil && r.Error != nil {
+		return r, r.Error
+	}
+	return r, err
+}
+
+// orPartial drops the error of GetTransfer if it came with a partial record, which still has it.
+func orPartial(r TransferRecord, err error) (TransferRecord, error) {
+	if r.Error != nil {
+		return r, nil
+	}
+	return r, err
 }
 
 func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error) {

@@ -112,6 +112,9 @@ func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (Hist
 	if err := o.resume(); err != nil {
 		return out, err
 	}
+	if !o.To.IsZero() && o.From.After(o.To) {
+		return out, reversedPeriod()
+	}
 	if o.Limit = cmp.Or(o.Limit, DefaultHistoryLines); o.Limit < 0 || o.Limit > MaxHistoryLines {
 		return out, &Error{Code: CodeUsage, Message: fmt.Sprintf("statement page size must be 1 to %d lines, got %d", MaxHistoryLines, o.Limit)}
 	}

@@ -260,7 +260,7 @@ func TestGetTransferWhileAClusterIsDown(t *testing.T) {
 
 		// An unknown id has no outcome.
 		v, err = c.GetTransfer(t.Context(), NewID())
-		require.NoError(t, err)
+		require.ErrorIs(t, err, ErrUnavailable)
 		require.Empty(t, v.Outcome)
 		require.NotNil(t, v.Error)
 		require.Equal(t, "unavailable", v.Error.Code)

@@ -36,6 +36,8 @@ type TotalsQuery struct {
 	Location *time.Location // the time zone of the days; nil means UTC
 	Interval Interval       // "" means ByDay
 	Owner    string         // only this owner's accounts; "" means the whole bank
+	// AllowPartial accepts totals that may lack payments, as their Coverage says.
+	AllowPartial bool
 }
 
 // PeriodTotal adds up the payments that committed in one period, in one currency. Amounts are in
@@ -69,9 +71,13 @@ type PaymentTotals struct {
 // PaymentTotals returns the volume, fees, top-ups and payouts of the bank or of one owner, by day or
 // part of a day. Payments are dated by their commit time, and refunds by their own.
 //
-// Errors: as those of Search.
+// Errors: as those of Search, which also returns an incomplete answer together with ErrUnavailable.
 func (c *Client) PaymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {
-	return withCurrentTable(c, func(c *Client) (PaymentTotals, error) { return c.paymentTotals(ctx, q) })
+	out, err = withCurrentTable(c, func(c *Client) (PaymentTotals, error) { return c.paymentTotals(ctx, q) })
+	if err != nil {
+		return PaymentTotals{}, err
+	}
+	return out, out.check(q.AllowPartial)
 }
 
 func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {
@@ -89,7 +95,7 @@ func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 		return out, err
 	}
 	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (serverapi.PaymentTotals, error) {
-		return s.read(ctx, c, serverapi.TotalsQuery{Bounds: bounds, Types: types})
+		return s.read(ctx, c, serverapi.TotalsQuery{Bounds: bounds, Types: types}, q.AllowPartial)
 	})
 	var all []serverapi.PeriodTotal
 	for i, s := range shares {
@@ -126,11 +132,15 @@ func (c *Client) totalsShares(ctx context.Context, owner string) (shares []total
 	return []totalsShare{{shard: c.homeOf(owner), accounts: slices.Collect(slices.Chunk(accounts, serverapi.MaxSearchAccounts))}}, err
 }
 
-func (s *totalsShare) read(ctx context.Context, c *Client, q serverapi.TotalsQuery) (sum serverapi.PaymentTotals, err error) {
+func (s *totalsShare) read(ctx context.Context, c *Client, q serverapi.TotalsQuery, allowPartial bool) (sum serverapi.PaymentTotals, err error) {
 	for _, accounts := range s.accounts {
 		q.Accounts = accounts
-		request := query.PaymentTotals.With(query.TotalsArgs{Query: query.Encode(q)})
-		got, err := askIndex(ctx, c, s.shard, request)
+		got, err := indexRead[serverapi.PaymentTotals]{
+			cluster: s.shard,
+			request: query.PaymentTotals.With(query.TotalsArgs{Query: query.Encode(q)}),
+			behind:  func(t *serverapi.PaymentTotals) bool { return t.Behind },
+			partial: allowPartial || sum.Behind, // one wait is enough
+		}.ask(ctx, c)
 		if err != nil {
 			return sum, err
 		}

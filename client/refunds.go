@@ -337,7 +337,7 @@ func (p *payment) addRefund(r serverapi.Refund, keeper shard.ID) {
 // named. Otherwise it returns ErrPaymentAmbiguous, so a new refund is never based on a guess.
 func (c *Client) choosePayment(ctx context.Context, q RefundQuery, payments []*payment) (*payment, error) {
 	if !q.Refund.IsZero() && q.From == 0 {
-		sent, err := c.GetTransfer(ctx, q.Refund)
+		sent, err := orPartial(c.GetTransfer(ctx, q.Refund))
 		if err != nil {
 			return nil, err
 		}

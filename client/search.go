@@ -64,13 +64,9 @@ type SearchQuery struct {
 	// two, and only the parts that the caller may see count. A hold or a declined transfer matches
 	// as if it had been paid in full. Zero means any amount. Like Amount, it is not indexed.
 	Net Amount
-}
-
-// Coverage names the clusters whose payments may be missing from an answer. If both lists are
-// empty, the answer includes every payment that was acknowledged before it was requested.
-type Coverage struct {
-	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their payments are missing from this response."`
-	Behind []string `json:"behind,omitempty" doc:"Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing."`
+	// AllowPartial accepts a page that may lack payments, as its Coverage says. A cursor does not
+	// keep it.
+	AllowPartial bool
 }
 
 // SearchPage is a page of payments, newest first.
@@ -89,10 +85,13 @@ type HoldSearchPage struct {
 }
 
 // Search finds committed and in-doubt payments on all clusters. Following Next returns each of them
-// once. Erased text is not found, and refused payments only with Declined. A cluster that does not
-// respond within two seconds is left out and named in the page.
+// once. Erased text is not found, and refused payments only with Declined.
 //
-// Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
+// If a cluster is silent or behind at the client's deadline, Search returns the page that it has,
+// which names that cluster, together with ErrUnavailable. With q.AllowPartial it returns such a page
+// without an error, and waits only two seconds for a silent cluster.
+//
+// Other errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
 // if no cluster responds, or if Owner's cluster does not; a usage error for an invalid query or
 // cursor; those of SearchCurrency for Amount and Net.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
@@ -108,7 +107,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 		t.Actor = found.viewer.VisibleActor(t.Actor)
 		page.Transfers = append(page.Transfers, t)
 	}
-	return page, nil
+	return page, page.check(q.AllowPartial)
 }
 
 // SearchHolds is Search for holds, whether they are active or have ended. From and To refer to the
@@ -124,5 +123,5 @@ func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage
 		info.Actor, info.EndActor = found.viewer.VisibleActor(info.Actor), found.viewer.VisibleActor(info.EndActor)
 		page.Holds = append(page.Holds, info)
 	}
-	return page, nil
+	return page, page.check(q.AllowPartial)
 }

@@ -16,8 +16,6 @@ import (
 )
 
 const (
-	// indexWait is how long a cluster has to answer a search before it is reported as silent.
-	indexWait = 2 * time.Second
 	// searchPageTime is how long a search tries to fill a page before it returns a short one.
 	searchPageTime = 5 * time.Second
 	// outcomeWait is how long a cluster's hits wait for lookups on their other clusters.
@@ -35,6 +33,8 @@ type searchStream struct {
 	ended  bool                  // no hits follow those received
 	behind bool
 	err    error
+
+	allowPartial bool // as in SearchQuery
 }
 
 // starved reports whether the stream must be read before its newest hit is known.
@@ -72,7 +72,7 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	}
 	var streams []*searchStream
 	for _, id := range slices.Sorted(maps.Keys(at.Before)) {
-		streams = append(streams, &searchStream{shard: id, before: at.Before[id]})
+		streams = append(streams, &searchStream{shard: id, before: at.Before[id], allowPartial: q.AllowPartial})
 	}
 	owns := c.ownership(ctx, at.Owner, &filters)
 	for end := time.Now().Add(searchPageTime); ; {
@@ -138,18 +138,6 @@ func (r *searchResult) finish(at *searchCursor, streams []*searchStream) error {
 	return cmp.Or(errs...)
 }
 
-// add records whether a cluster was silent or behind. It returns err, or nil if err is
-// ErrUnavailable.
-func (v *Coverage) add(cluster shard.ID, behind bool, err error) error {
-	switch {
-	case errors.Is(err, ErrUnavailable):
-		v.Silent, err = append(v.Silent, cluster.String()), nil
-	case behind:
-		v.Behind = append(v.Behind, cluster.String())
-	}
-	return err
-}
-
 func (c *Client) newestStream(streams []*searchStream) (newest *searchStream) {
 	for _, s := range streams {
 		if len(s.hits) > 0 && (newest == nil || c.listedBefore(s.head(), newest.head())) {
@@ -172,7 +160,12 @@ func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q ser
 func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.SearchQuery, owner string) error {
 	q.Before = s.before
 	args := query.SearchArgs{Query: query.Encode(q), Limit: uint32(q.Limit), Encoding: serverapi.Compact}
-	page, err := askIndex(ctx, c, s.shard, query.Search.With(args))
+	page, err := indexRead[serverapi.SearchPage]{
+		cluster: s.shard,
+		request: query.Search.With(args),
+		behind:  func(p *serverapi.SearchPage) bool { return p.Behind },
+		partial: s.allowPartial || s.behind, // one wait is enough
+	}.ask(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -195,13 +188,6 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 	}
 	s.bank, s.hits, s.before, s.ended, s.behind = page.Bank, hits, page.Next, page.Next == 0, s.behind || page.Behind
 	return nil
-}
-
-// askIndex sends a query to the search index of a cluster's leader, and waits at most indexWait.
-func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request query.Request[T]) (T, error) {
-	limited, cancel := context.WithTimeout(ctx, indexWait)
-	defer cancel()
-	return conn.Query(limited, c.view, cluster, 0, request)
 }
 
 // completeOutcomes looks up the hits that their cluster has not finished yet. A payment is

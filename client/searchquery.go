@@ -93,6 +93,10 @@ func badQuery(format string, args ...any) error {
 	return &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf(format, args...)}
 }
 
+func reversedPeriod() error {
+	return badQuery("the period ends before it begins: from must not be later than to")
+}
+
 // startOf returns the cursor at which a query begins or continues, with its filters.
 func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at searchCursor, err error) {
 	if q.Cursor == "" {
@@ -174,7 +178,7 @@ func (c *searchCursor) check() error {
 	case metadataBytes > MaxNote:
 		return badQuery("the metadata to search for takes %d bytes; the limit is %d", metadataBytes, MaxNote)
 	case f.ToNs != 0 && f.FromNs > f.ToNs:
-		return badQuery("the period ends before it begins: from must not be later than to")
+		return reversedPeriod()
 	case f.Actor != "" && ledger.CheckCaller(f.Actor) != nil:
 		return badQuery("%v", ledger.CheckCaller(f.Actor))
 	case f.Actor != "" && c.Owner != "":
@@ -225,7 +229,10 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi
 		}
 		q.Hold, q.HoldPayer = h.Row+1, uint64(h.Payer())
 		q.HoldID = h.ID
-		q.Account = cmp.Or(q.Account, q.HoldPayer) // which the index can look up
+		q.Account = cmp.Or(q.Account, q.HoldPayer)                                             // which the index can look up
+		if home, ok := c.routes.Shard(shard.Account(q.HoldPayer)); ok && !h.Payer().OfBank() { // no other cluster lists its captures
+			maps.DeleteFunc(at.Before, func(id shard.ID, _ uint64) bool { return id != home })
+		}
 	}
 	kind, text := "transfer", strings.TrimSpace(q.Text)
 	if q.Holds {

@@ -193,7 +193,8 @@ func TestParentsTombstoneDoesNotDecideAMovedTransfer(t *testing.T) {
 		// The parent's answer alone gives no outcome.
 		b.silence(2, true)
 		b.silence(3, true)
-		r := must(c.GetTransfer(ctx, id))
+		r, err := c.GetTransfer(ctx, id)
+		require.ErrorIs(t, err, ErrUnavailable)
 		require.Empty(t, r.Outcome)
 		require.Empty(t, r.Reason)
 		require.NotNil(t, r.Error)

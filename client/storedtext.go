@@ -47,9 +47,6 @@ func (c *Client) storedNote(ctx context.Context, r *Result) (Note, error) {
 	t := &r.Transfer
 	if !r.RefundOf.IsZero() && t.From.OfBank() && t.To.OfBank() { // a refund's company accounts do not identify the cluster, so ask all
 		record, err := c.GetTransfer(ctx, t.ID)
-		if err == nil && record.Error != nil {
-			err = record.Error
-		}
 		return ParseNote(record.Text), err
 	}
 	found, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {

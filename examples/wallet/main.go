@@ -83,7 +83,7 @@ func handler(bank *client.Client) http.Handler {
 		if err != nil {
 			return err
 		}
-		order, err := s.find(r, id)
+		order, err := s.bank.GetTransfer(r.Context(), id)
 		if err != nil {
 			return err
 		}
@@ -133,15 +133,6 @@ func handler(bank *client.Client) http.Handler {
 	return mux
 }
 
-// find returns the bank's record of a transfer.
-func (s *shop) find(r *http.Request, id client.ID) (client.TransferRecord, error) {
-	known, err := s.bank.GetTransfer(r.Context(), id)
-	if err == nil && known.Error != nil {
-		err = known.Error
-	}
-	return known, err
-}
-
 // attempt returns the id for a payment that must be made only once. A refused id stays refused, so
 // it returns the first of what:1, what:2, ... that has not been refused.
 func (s *shop) attempt(r *http.Request, what string) (string, error) {
@@ -151,7 +142,7 @@ func (s *shop) attempt(r *http.Request, what string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if known, err := s.find(r, id); err != nil || known.Outcome != client.Aborted {
+		if known, err := s.bank.GetTransfer(r.Context(), id); err != nil || known.Outcome != client.Aborted {
 			return text, err
 		}
 	}

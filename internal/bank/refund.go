@@ -33,6 +33,7 @@ type Refunds struct {
 	WithCompanyParts []client.Amount `json:"refundable_with_company_parts,omitempty" doc:"What is left to refund of each part with company_parts. Absent if that is the same as refundable."`
 	Limit            *RefundLimit    `json:"refund_limit,omitempty" doc:"The whole and what is left, of the parts that the token can refund. Returned only by GET, and absent if there are none."`
 	Refunds          []RefundSummary `json:"refunds,omitempty" doc:"The payment's refunds, oldest first. Returned only by GET."`
+	Unknown          bool            `json:"refunds_unknown,omitempty" doc:"The payment may have refunds, but they could not be read, because a cluster did not respond. A search with refund_of fails instead."`
 }
 
 // RefundLimit describes the parts that the caller can refund as one figure.
@@ -195,7 +196,7 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	first := max(0, slices.IndexFunc(parts, func(p client.Part) bool { return !p.Customer().OfBank() }))
 	all, err := b.client.Refunds(ctx, client.RefundQuery{Payment: key, From: parts[first].Customer(), Owner: who.Owner})
 	if err != nil {
-		return Refunds{}, err
+		return Refunds{Unknown: errors.Is(err, client.ErrUnavailable)}, err
 	}
 	out := Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts}
 	if !all.Whole.IsZero() {

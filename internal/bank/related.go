@@ -27,13 +27,15 @@ func (b *Bank) addRefunds(ctx context.Context, who Caller, found []client.FoundT
 	return nil
 }
 
-// addCaptures adds to each hold its newest captures, with their refunds. owner is that of the search.
-func (b *Bank) addCaptures(ctx context.Context, who Caller, owner string, holds *Found[Hold]) error {
+// addCaptures adds to each hold its newest captures, with their refunds. It adds their coverage to
+// that of the holds, and returns no error for it.
+func (b *Bank) addCaptures(ctx context.Context, who Caller, s *Search, holds *Found[Hold]) error {
 	for i := range holds.Items {
 		h := &holds.Items[i] // a forced capture may have left it unchanged
-		q := client.SearchQuery{Hold: h.Key, Account: h.Info.Payer(), Owner: owner, Limit: maxCaptures}
+		q := client.SearchQuery{Hold: h.Key, Account: h.Info.Payer(), Owner: s.Owner, Limit: maxCaptures}
+		q.AllowPartial = s.AllowPartial || holds.Incomplete() != nil // waiting would not complete the page
 		captures, err := b.searchPayments(ctx, who, q, true)
-		if err != nil {
+		if err != nil && captures.Incomplete() == nil {
 			return err
 		}
 		h.Captures, h.MoreCaptures = captures.Items, captures.Next

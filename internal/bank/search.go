@@ -28,6 +28,7 @@ type Found[T any] struct {
 }
 
 // Search finds the payments that the caller may see.
+// An incomplete page comes together with its error, as in client.Client.Search.
 // Errors: those of Account and client.Client.Search; *HoldNotFoundError; *ForbiddenError.
 func (b *Bank) Search(ctx context.Context, who Caller, s Search) (Found[Payment], error) {
 	if err := b.restrict(ctx, who, &s); err != nil {
@@ -41,7 +42,7 @@ func (b *Bank) searchPayments(ctx context.Context, who Caller, q client.SearchQu
 	if errors.Is(err, client.ErrNoHold) {
 		err = &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s", q.Hold)}
 	}
-	if err != nil {
+	if err != nil && page.Incomplete() == nil {
 		return Found[Payment]{}, err
 	}
 	var all []client.Part
@@ -56,7 +57,9 @@ func (b *Bank) searchPayments(ctx context.Context, who Caller, q client.SearchQu
 		items[i] = seenAs(who, t, foundDetails(t), names)
 	}
 	if withRefunds {
-		err = b.addRefunds(ctx, who, page.Transfers, items)
+		if err := b.addRefunds(ctx, who, page.Transfers, items); err != nil {
+			return Found[Payment]{}, err
+		}
 	}
 	return Found[Payment]{items, page.Next, page.Coverage}, err
 }
@@ -67,13 +70,21 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 		return Found[Hold]{}, err
 	}
 	page, err := b.client.SearchHolds(ctx, s.SearchQuery)
+	if err != nil && page.Incomplete() == nil {
+		return Found[Hold]{}, err
+	}
 	namesCtx, cancel := namesContext(ctx, page.Coverage)
 	defer cancel()
 	found := Found[Hold]{b.namedHolds(namesCtx, who, page.Holds), page.Next, page.Coverage}
-	if err == nil && s.Related {
-		err = b.addCaptures(ctx, who, s.Owner, &found)
+	if s.Related {
+		if err := b.addCaptures(ctx, who, &s, &found); err != nil {
+			return Found[Hold]{}, err
+		}
 	}
-	return found, err
+	if s.AllowPartial {
+		return found, nil
+	}
+	return found, found.Incomplete()
 }
 
 // SearchCurrency returns the currency of a search's amount, which the search gives or implies.

@@ -150,6 +150,7 @@ type OwnerMoney struct {
 }
 
 // OfOwner adds up the accounts of the caller's owner, if it has one. Days are in now's time zone.
+// The sums may be incomplete, as their Coverage says.
 // Errors: those of Accounts.List and Bank.Totals.
 func (s Sums) OfOwner(ctx context.Context, now time.Time) (OwnerSums, error) {
 	if s.who.Owner == "" {
@@ -168,7 +169,7 @@ func (s Sums) OfOwner(ctx context.Context, now time.Time) (OwnerSums, error) {
 	today := now.Format(time.DateOnly)
 	firstDay := time.Date(now.Year(), now.Month(), now.Day()-payoutDays+1, 0, 0, 0, 0, time.UTC)
 	totals, err := s.bank.Totals(ctx, s.who, client.TotalsQuery{
-		From: firstDay.Format(time.DateOnly), To: today, Location: now.Location(), Interval: client.ByDay,
+		From: firstDay.Format(time.DateOnly), To: today, Location: now.Location(), Interval: client.ByDay, AllowPartial: true,
 	})
 	if err != nil {
 		return OwnerSums{}, err

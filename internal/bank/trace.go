@@ -3,7 +3,6 @@ package bank
 import (
 	"cmp"
 	"context"
-	"errors"
 	"sync"
 
 	"raftbank/client"
@@ -25,19 +24,18 @@ type Trace struct {
 	Details Details
 	SentID  string // see Caller.VisibleSentID
 
-	Refunds        Refunds
-	RefundsUnknown bool // a cluster did not answer
+	Refunds Refunds
 }
 
 // Trace asks the leaders and all servers about a key. It is not for callers with an owner.
-// Errors: those of client.Client.GetTransfer; *ForbiddenError.
+// Errors: client.ErrClosed; *ForbiddenError. That of an incomplete record is in Record.Error.
 func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, err error) {
 	if err := who.needBankWide(rightRead); err != nil {
 		return t, err
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { t.Logs, _ = b.client.Explain(ctx, key) }) // GetTransfer reports a closed client too
-	t.Record, err = b.client.GetTransfer(ctx, key)
+	t.Record, err = partialRecord(ctx, b.client, key)
 	wg.Wait()
 
 	r := &t.Record
@@ -56,9 +54,7 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 		t.Others = append(t.Others, b.namedParts(ctx, r.Others[i].Parts))
 	}
 	if canHaveRefunds(r.Outcome, r.RefundOf) {
-		var failed error
-		t.Refunds, failed = b.refundsOf(ctx, who, key, r.Parts)
-		t.RefundsUnknown = errors.Is(failed, client.ErrUnavailable)
+		t.Refunds, _ = b.refundsOf(ctx, who, key, r.Parts) // Refunds.Unknown reports an outage
 	}
 	return t, err
 }

@@ -87,9 +87,6 @@ func (x Transfers) Note(ctx context.Context, key client.ID) (client.Note, error)
 		return client.Note{}, err
 	}
 	record, err := x.bank.client.GetTransfer(ctx, key)
-	if err == nil && record.Error != nil {
-		err = record.Error
-	}
 	return client.ParseNote(record.Text), err
 }
 
@@ -113,6 +110,15 @@ func (x Transfers) AbsentSomewhere(ctx context.Context, key client.ID) (bool, er
 	if err := x.who.needBankWide(rightRead); err != nil {
 		return false, err
 	}
-	r, err := x.bank.client.GetTransfer(ctx, key)
+	r, err := partialRecord(ctx, x.bank.client, key)
 	return slices.ContainsFunc(r.Shards, func(s client.ShardTransfer) bool { return s.Up && s.State == "none" }), err
+}
+
+// partialRecord returns what the clusters that answer have recorded under a key.
+func partialRecord(ctx context.Context, c client.GatewayBank, key client.ID) (client.TransferRecord, error) {
+	r, err := c.GetTransfer(ctx, key)
+	if r.Error != nil {
+		return r, nil
+	}
+	return r, err
 }

@@ -25,7 +25,7 @@ func (ref HoldRef) namesTransfer(ctx context.Context, c client.GatewayBank, h *c
 	}
 	ctx, cancel := context.WithTimeout(ctx, tombstonesTimeout)
 	defer cancel()
-	r, err := c.GetTransfer(ctx, id)
+	r, err := partialRecord(ctx, c, id)
 	switch {
 	case err != nil:
 		return false
@@ -59,7 +59,7 @@ func (b *Bank) eraseUnplaced(ctx context.Context, who Caller, ref HoldRef) error
 
 // hasOperation reports whether any cluster has a transfer or a hold under a key.
 func hasOperation(ctx context.Context, c Client, key client.ID) (bool, error) {
-	r, err := c.GetTransfer(ctx, key)
+	r, err := partialRecord(ctx, c, key)
 	if err != nil {
 		return false, err
 	}

@@ -110,8 +110,8 @@ func (b *SearchBench) Fill(ctx context.Context, payments int) error {
 // awaitIndexed waits until the search indexes have all payments.
 func awaitIndexed(ctx context.Context, c *client.Client) error {
 	for context.Cause(ctx) == nil {
-		page, err := c.Search(ctx, client.SearchQuery{Text: "order", Limit: 1})
-		if err != nil || len(page.Behind)+len(page.Silent) == 0 {
+		page, err := c.Search(ctx, client.SearchQuery{Text: "order", Limit: 1, AllowPartial: true})
+		if err != nil || page.Incomplete() == nil {
 			return err
 		}
 	}
@@ -171,8 +171,8 @@ func (b *SearchBench) Measure(ctx context.Context, searches int) (rows [][]strin
 			q, began := c.query(random.IntN(b.payments)), time.Now()
 			page, err := b.bank.Client.Search(ctx, q)
 			took = append(took, time.Since(began))
-			if n := len(page.Transfers); err != nil || len(page.Behind)+len(page.Silent) > 0 || n != c.hits && (c.hits >= 0 || n == 0) {
-				return nil, errors.Join(fmt.Errorf("the search %+v found %d payments, with coverage %+v", q, n, page.Coverage), err)
+			if n := len(page.Transfers); err != nil || n != c.hits && (c.hits >= 0 || n == 0) {
+				return nil, errors.Join(fmt.Errorf("the search %+v found %d payments", q, n), err)
 			}
 		}
 		slices.Sort(took)

@@ -86,10 +86,7 @@ func (r *readers) search(ctx context.Context) error {
 	rng := rand.New(rand.NewPCG(1, 1))
 	r.run.Searches.repeat(ctx, searchInterval, func() error {
 		query := client.SearchQuery{Text: fmt.Sprint("Invoice ", 100_000+rng.IntN(900_000))}
-		page, err := r.bank.clients[supportHolder].Search(ctx, query)
-		if err == nil && len(page.Silent)+len(page.Behind) > 0 {
-			return fmt.Errorf("incomplete search: %+v", page.Coverage)
-		}
+		_, err := r.bank.clients[supportHolder].Search(ctx, query)
 		return err
 	})
 	return nil

@@ -110,7 +110,8 @@ function addOperation(path, method, operation) {
   if (isPaged || reports.includes(name)) {
     route.exporter = `export${noun}`;
     const formats = literals(["csv", "xlsx", ...(name === "listJournal" ? ["hledger"] : [])]);
-    const paging = literals(["limit", name === "listEvents" ? "wait" : "after", ...(name === "listAccounts" ? ["sort", "names"] : [])]);
+    const partial = query.some((parameter) => parameter.name === "allow_partial") ? ["allow_partial"] : [];
+    const paging = literals(["limit", name === "listEvents" ? "wait" : "after", ...(name === "listAccounts" ? ["sort", "names"] : []), ...partial]);
     const filters = query.length > 0 ? `Omit<T.${params}, ${paging.join(" | ")}> & ` : "";
     const fields = `${filters}{ format?: ${formats.join(" | ")}; time_zone?: string }`;
     declare(route.exporter, `Returns all of {@link ${name}} as a file, by default CSV.`, fields, "Promise<Export>");

@@ -107,13 +107,13 @@ func (c *Console) Activity(w http.ResponseWriter, r *http.Request) {
 	}
 	now := c.now().In(zone)
 	days := daysThrough(now)
-	daily, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{From: days[0], To: days[activityDays-1], Location: zone})
+	daily, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{From: days[0], To: days[activityDays-1], Location: zone, AllowPartial: true})
 	if err != nil {
 		unavailable(w, err)
 		return
 	}
 	yesterday := days[activityDays-2]
-	quarters, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{From: yesterday, To: yesterday, Location: zone, Interval: client.ByQuarter})
+	quarters, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{From: yesterday, To: yesterday, Location: zone, Interval: client.ByQuarter, AllowPartial: true})
 	if err != nil {
 		unavailable(w, err)
 		return
@@ -135,7 +135,7 @@ func daysThrough(now time.Time) []string {
 func activitiesOf(daily, yesterday *client.PaymentTotals, now time.Time) activities {
 	out := activities{Days: daysThrough(now), Currencies: []*activity{}, Coverage: daily.Coverage}
 	quarters := byCurrency(yesterday)
-	if len(yesterday.Silent)+len(yesterday.Behind) > 0 {
+	if yesterday.Incomplete() != nil {
 		quarters = nil // today would look better than it is
 	}
 	for currency, days := range byCurrency(daily) {

@@ -80,7 +80,7 @@ func TestExportIsWholeAndOldestFirst(t *testing.T) {
 	for i := 1; i <= payments; i++ {
 		id, minute := lines[1+i][1], 1+(i-1)/paymentsPerMinute
 		minuteOf[id] = minute
-		want := []string{at(minute).Format("2006-01-02T15:04:05.000000Z"), id, farPayer, "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
+		want := []string{at(minute).Format("2006-01-02T15:04:05.000000000Z"), id, farPayer, "0.01", "EUR", fmt.Sprintf("%d.%02d", i/100, i%100)}
 		require.Equal(t, want, lines[1+i][:len(want)], "line %d", i)
 	}
 	for i := range payments {
@@ -97,8 +97,8 @@ func TestExportKeepsTextAsText(t *testing.T) {
 	w := httptest.NewRecorder()
 	newAPI(b).ServeHTTP(w, request("GET", annsStatement+"?format=csv", "", "Accept: text/html"))
 	want := "\ufefftime,id,counterparty,amount,currency,balance,reference,value_date,metadata,refund_of,key,hold,result,available,committed_at,effective_date,overdraw,forced,actor_by,actor_via,uuid\n" +
-		"2026-05-03T12:00:00.000000Z,,,0.00,EUR,0.00,,,,,,,opening,100.00,,,,,,,\n" +
-		`2026-05-03T12:00:00.000000Z,` + idA + `,bob:eur + @fees,-12.50,EUR,-12.50,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,87.50,2026-05-03T12:00:00.000000Z,,,,,," + uuidA + "\n"
+		"2026-05-03T12:00:00.000000000Z,,,0.00,EUR,0.00,,,,,,,opening,100.00,,,,,,,\n" +
+		`2026-05-03T12:00:00.000000000Z,` + idA + `,bob:eur + @fees,-12.50,EUR,-12.50,"'=HYPERLINK(""x"",""Café"")",2026-05-01,"{""k"":""<b>""}",,` + idA + ",,posted,87.50,2026-05-03T12:00:00.000000000Z,,,,,," + uuidA + "\n"
 	if w.Body.String() != want {
 		t.Errorf("got  %q\nwant %q", w.Body, want)
 	}
@@ -113,7 +113,7 @@ func TestExportKeepsTextAsText(t *testing.T) {
 func TestExportAsAWorkbookInATimeZone(t *testing.T) {
 	api := newAPI(statementOf(t, 1))
 	_, text, _ := send(t, api, request("GET", annsStatement+"?time_zone=Asia/Tokyo", "", "Accept: text/csv"))
-	require.Contains(t, text, "\n2026-05-03T21:01:00.000000+09:00,p1,", "the CSV is not in the time zone")
+	require.Contains(t, text, "\n2026-05-03T21:01:00.000000000+09:00,p1,", "the CSV is not in the time zone")
 
 	// Either the query or the Accept header can ask for a workbook.
 	for query, accept := range map[string]string{"&format=xlsx": "text/csv", "": xlsxContentType} {
@@ -152,14 +152,14 @@ func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.Searc
 			client.Part{From: ann, To: 1, Amount: client.Units(100), Currency: "EUR"}, client.Part{From: 1, To: annUSD, Amount: client.Units(110), Currency: "USD"})}, nil
 	}
 	return client.SearchPage{Coverage: b.last, Transfers: found(1,
-		client.Part{From: ann, To: bob, Amount: client.Units(900), Currency: "EUR"}, client.Part{From: ann, To: 2, Amount: client.Units(150), Currency: "EUR"})}, nil
+		client.Part{From: ann, To: bob, Amount: client.Units(900), Currency: "EUR"}, client.Part{From: ann, To: 2, Amount: client.Units(150), Currency: "EUR"})}, b.last.Incomplete()
 }
 
 func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 	_, text, _ := send(t, newAPI(&twoPages{testBank: newBank(t)}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
 	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total,sent_id,effective_date,overdraw,forced,actor_by,actor_via,uuid
-2026-05-03T12:01:00.000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,01000000-0000-0000-0000-000000000000
-2026-05-03T12:02:00.000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,01000000-0000-0000-0000-000000000000
+2026-05-03T12:01:00.000000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,01000000-0000-0000-0000-000000000000
+2026-05-03T12:02:00.000000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,01000000-0000-0000-0000-000000000000
 `
 	if got := strings.ReplaceAll(text, client.ID{1}.String(), "K"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
@@ -179,7 +179,7 @@ func TestExportFailsAsAWhole(t *testing.T) {
 	}{
 		{newAPI(down), annsStatement, codeUnavailable, "C2 has no leader"},
 		{newAPI(&twoPages{testBank: b, last: client.Coverage{Silent: []string{"C3"}}}), "/v1/transfers", codeUnavailable, "C3 did not respond"},
-		{newAPI(&twoPages{testBank: b, last: client.Coverage{Behind: []string{"C1"}}}), "/v1/transfers", codeUnavailable, "index of C1 is behind"},
+		{newAPI(&twoPages{testBank: b, last: client.Coverage{Behind: []string{"C1"}}}), "/v1/transfers", codeUnavailable, "C1 is behind"},
 		{small, annsStatement, codeInvalid, "larger than the limit"},
 		{busy, annsStatement, codeBusy, "too many concurrent exports"},
 		{small, annsStatement + "?limit=5", codeInvalid, "query.limit: an export always has the whole list"},
@@ -205,7 +205,7 @@ func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 	b.holdForBob(t)
 	api := newAPI(b)
 	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status,key,time,sent_id,ended_by,forced,requested,initial,actor_by,actor_via,end_actor_by,end_actor_via,uuid\n" +
-		idA + ",ann:eur,bob:eur,0.05,0.00,0.05,EUR,2099-01-01T00:00:00.000000Z,,,,held," + idA + ",2026-05-03T12:00:00.000000Z,,,,,,,,,," + uuidA + "\n"
+		idA + ",ann:eur,bob:eur,0.05,0.00,0.05,EUR,2099-01-01T00:00:00.000000000Z,,,,held," + idA + ",2026-05-03T12:00:00.000000000Z,,,,,,,,,," + uuidA + "\n"
 	for accept, wantCSV := range map[string]bool{
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"strconv"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -25,6 +24,7 @@ type exportForm struct {
 	feed        bool // the list begins at the parameter after, and ends when it has caught up
 	hledger     bool // the list can also be exported for hledger
 	selects     bool // the route has the parameters sort and names, which return only some items
+	partial     bool // the route has the parameter allow_partial
 	convert     pageConverter
 }
 
@@ -37,6 +37,9 @@ func (f exportForm) refused() []string {
 	if f.selects {
 		return []string{"limit", "after", "sort", "names"}
 	}
+	if f.partial {
+		return []string{"limit", "after", "allow_partial"}
+	}
 	return []string{"limit", "after"}
 }
 
@@ -48,13 +51,13 @@ var exportForms = map[string]exportForm{
 	"listEntries":         {List: lists.Statement, name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(statementRows)},
 	"listAccounts":        {List: lists.Accounts, name: "accounts", pageSize: 256, selects: true, convert: typed(accountRows)},
 	"listAccountChanges":  {List: lists.Changes, name: "changes", pageSize: 256, reversed: true, convert: typed(changeRows)},
-	"searchTransfers":     {List: lists.Payments, name: "transfers", pageSize: 1000, reversed: true, convert: typed(transferRows)},
-	"searchHolds":         {List: lists.FoundHolds, name: "holds", pageSize: 1000, reversed: true, convert: typed(foundHoldRows)},
+	"searchTransfers":     {List: lists.Payments, name: "transfers", pageSize: 1000, reversed: true, partial: true, convert: typed(transferRows)},
+	"searchHolds":         {List: lists.FoundHolds, name: "holds", pageSize: 1000, reversed: true, partial: true, convert: typed(foundHoldRows)},
 	"listHolds":           {List: lists.ActiveHolds, name: "holds", reversed: true, convert: typed(holdRows)},
 	"listIncomingHolds":   {List: lists.ActiveHolds, name: "incoming-holds", pageSize: 256, reversed: true, convert: typed(holdRows)},
 	"listPastBalances":    {List: lists.Closing, name: "closing", convert: typed(closingRows)},
 	"listClosingBalances": {List: lists.Closing, name: "closing", pageSize: 1000, convert: typed(closingRows)},
-	"getTotals":           {List: lists.Totals, name: "totals", takesZone: true, convert: typed(totalRows)},
+	"getTotals":           {List: lists.Totals, name: "totals", takesZone: true, partial: true, convert: typed(totalRows)},
 	"listEvents":          {List: lists.Events, name: "events", pageSize: 1000, feed: true, convert: typed(eventRows)},
 	"getBooks":            {List: lists.Chart, name: "chart", convert: typed(chartRows)},
 	"getTrialBalance":     {List: lists.TrialBalance, name: "trial-balance", convert: typed(trialRows)},
@@ -127,12 +130,10 @@ func holdRows(_ context.Context, e *export, page *holdsAnswer) ([]lists.Row, str
 }
 
 func foundHoldRows(_ context.Context, e *export, page *foundHoldsAnswer) ([]lists.Row, string) {
-	e.requireAll(page.Coverage, indexBehind)
 	return rowsOf(page.Holds, e.format.Hold), page.Next
 }
 
 func transferRows(_ context.Context, e *export, page *transfersAnswer) ([]lists.Row, string) {
-	e.requireAll(page.Coverage, indexBehind)
 	return rowsOf(page.Transfers, e.format.Payment), page.Next
 }
 
@@ -144,33 +145,21 @@ func closingRows(_ context.Context, e *export, page *closingAnswer) ([]lists.Row
 }
 
 func totalRows(_ context.Context, e *export, page *totalsAnswer) ([]lists.Row, string) {
-	e.requireAll(page.Coverage, "%s has unfinished transfers that could count, or its search index is behind")
 	interval := cmp.Or(client.Interval(e.request.URL.Query().Get("interval")), client.ByDay)
 	return rowsOf(page.Totals, func(x *client.PeriodTotal) lists.Row { return e.format.Total(x, interval) }), ""
 }
 
 // eventRows ends the list once it has caught up. A cluster that was silent for an earlier page does
 // no harm, because its events follow that page's position.
-func eventRows(_ context.Context, e *export, page *bank.Events) (rows []lists.Row, next string) {
+func eventRows(ctx context.Context, e *export, page *bank.Events) (rows []lists.Row, next string) {
 	for i := range page.Events {
 		rows = append(rows, e.format.Event(&page.Events[i])...)
 	}
 	if page.More {
 		return rows, page.Next
 	}
-	e.requireAll(client.Coverage{Silent: page.Silent}, "")
-	return rows, ""
-}
-
-const indexBehind = "the search index of %s is behind"
-
-// requireAll fails the export if a page lacks the data of a cluster. behind is the format string of
-// the explanation for clusters that are lagging.
-func (e *export) requireAll(c client.Coverage, behind string) {
-	switch {
-	case len(c.Silent) > 0:
-		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because %s did not respond; retry later", strings.Join(c.Silent, " and "))
-	case len(c.Behind) > 0:
-		e.failure = newProblem(codeUnavailable, "the export would be incomplete, because "+behind+"; retry later", strings.Join(c.Behind, " and "))
+	if page.Silent != nil {
+		e.failure = incompleteProblem(ctx, client.Coverage{Silent: page.Silent})
 	}
+	return rows, ""
 }

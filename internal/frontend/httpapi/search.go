@@ -29,6 +29,8 @@ type SearchFilter struct {
 	Amount   string `query:"amount" doc:"Return only what has this amount, in minor units, as one of the parts that the caller sees or as its summary's amount. A hold matches with the amount that it had when it was placed. Amounts are not indexed, so it needs account, owner, an owner's token or the start of a period, and pages can be empty before the last one."`
 	Net      string `query:"net" doc:"Return only what raises or lowers the balance of account by this amount, in minor units: the amount of its statement's entry, without the sign. Without account, the changes of the owner's accounts are added up. It needs account, owner or an owner's token, and only the parts that the caller sees count. A hold or a declined transfer matches as if it had been paid in full. As with amount, pages can be empty before the last one."`
 	Currency string `query:"currency" pattern:"^[A-Z][A-Z0-9]{0,3}$" doc:"The currency of amount and net, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency."`
+
+	PartialOption
 }
 
 type transferSearch struct {
@@ -70,7 +72,7 @@ func (a *API) searchRoutes(api huma.API) {
 		Description: "Finds transfers on all clusters, newest first. All filters must match; without any, it lists the newest transfers. " +
 			"Words match as a whole, ignoring case, accents and punctuation. Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. " +
 			"Erased text is not found, and refused transfers only with 'declined'. " +
-			"Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request.",
+			"Without 'allow_partial', the result includes every transfer that was acknowledged before the request.",
 	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), withMissingNames(a.searchTransfers))
 	route(api, huma.Operation{
 		OperationID: "searchHolds", Method: http.MethodGet, Path: "/v1/holds", Summary: "Search holds",
@@ -91,6 +93,7 @@ func (in *SearchFilter) check(ctx context.Context) error {
 func (in *SearchFilter) search() (bank.Search, error) {
 	s := bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
 		Owner: in.Owner, Actor: in.Actor, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
+	s.AllowPartial = in.AllowPartial
 	s.Currency = client.Currency(in.Currency)
 	var err error
 	if s.Amount, err = amountFilter("amount", in.Amount); err != nil {
@@ -125,6 +128,8 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	s.Declined = in.Declined
 	found, err := a.payments.Search(ctx, callerOf(ctx), s)
 	switch {
+	case err != nil && found.Incomplete() != nil:
+		return nil, incompleteProblem(ctx, found.Coverage)
 	case errors.Is(err, client.ErrNoHold):
 		return nil, newProblem(codeNoHold, "query.hold: %v", err)
 	case errors.Is(err, client.ErrNoPayment):
@@ -148,5 +153,8 @@ func (a *API) searchHolds(ctx context.Context, in *holdSearch) (*body[foundHolds
 	}
 	s.Declined = in.Declined
 	found, err := a.payments.SearchHolds(ctx, callerOf(ctx), s)
+	if err != nil && found.Incomplete() != nil {
+		return nil, incompleteProblem(ctx, found.Coverage)
+	}
 	return answerRead(foundHoldsAnswer{Holds: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }

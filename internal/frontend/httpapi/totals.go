@@ -18,6 +18,7 @@ type totalsRequest struct {
 	TimeZone string `query:"time_zone" default:"UTC" minLength:"1" maxLength:"64" example:"Europe/Berlin" doc:"The IANA name of the time zone in which days begin."`
 	Interval string `query:"interval" default:"day" enum:"day,hour,15m" doc:"The length of a period. One request can have 366 days by day, 31 by hour, and 7 by 15m."`
 	Owner    string `query:"owner" minLength:"1" maxLength:"64" doc:"Add up only this owner's accounts. A token with an owner is always limited to that owner."`
+	PartialOption
 }
 
 // totalsAnswer has the totals of some periods.
@@ -49,7 +50,12 @@ func (a *API) getTotals(ctx context.Context, in *totalsRequest) (*body[totalsAns
 	if p != nil {
 		return nil, p
 	}
-	v, err := a.payments.Totals(ctx, callerOf(ctx), client.TotalsQuery{From: in.From, To: in.To, Location: zone, Interval: client.Interval(in.Interval), Owner: in.Owner})
+	v, err := a.payments.Totals(ctx, callerOf(ctx), client.TotalsQuery{
+		From: in.From, To: in.To, Location: zone, Interval: client.Interval(in.Interval), Owner: in.Owner, AllowPartial: in.AllowPartial,
+	})
+	if err != nil && v.Incomplete() != nil {
+		return nil, incompleteProblem(ctx, v.Coverage)
+	}
 	if err != nil {
 		return nil, readProblem(err)
 	}

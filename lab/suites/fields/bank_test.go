@@ -79,7 +79,7 @@ func (b *bank) open(cluster int, balance uint64) client.Account {
 func (b *bank) awaitFinished() {
 	ctx, cancel := context.WithTimeout(b.t.Context(), time.Minute)
 	defer cancel()
-	for len(must(b.client.InDoubt(ctx)).Transfers) > 0 || len(must(b.client.Search(ctx, client.SearchQuery{})).Behind) > 0 {
+	for len(must(b.client.InDoubt(ctx)).Transfers) > 0 || len(must(b.client.Search(ctx, client.SearchQuery{AllowPartial: true})).Behind) > 0 {
 		check(ctx.Err())
 	}
 }

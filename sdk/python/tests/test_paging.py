@@ -33,6 +33,12 @@ def test_incomplete_search_raises_unless_read_by_page(bank, script, field):
     assert list(found.pages()) == [raised.value.page] == script.replies
 
 
+def test_search_with_allow_partial_yields_what_it_has(bank, script):
+    script.replies = [{"transfers": [{"id": "a"}], "silent": ["C2"], "next": "1"}, {"transfers": [], "silent": ["C2"]}]
+    assert list(bank.iter_search_transfers(allow_partial=True)) == [{"id": "a"}]
+    assert sent(script, "allow_partial") == ["true", "true"]
+
+
 def test_event_position_never_passes_an_undelivered_event(bank, script):
     script.replies = [
         {"events": [], "next": "1", "more": True},

@@ -59,9 +59,7 @@ def parts(payer, payee, amount):
 def check_list(bank, method, key, *args, **filters):
     """Checks that a list has items, and reads them as a page, by iterator and as a file."""
     name = method.removeprefix("list_")
-    # A search can be behind the latest payments for a moment.
-    pages = (getattr(bank, method)(*args, **filters) for _ in range(10000))
-    first = next(page[key] for page in pages if not page.get("behind"))
+    first = getattr(bank, method)(*args, **filters)[key]
     paging = {} if name in ("holds", "past_balances") else {"limit": 1}
     items = getattr(bank, f"iter_{name}")(*args, **filters, **paging)
     assert items

@@ -110,6 +110,7 @@ export class Bank extends WithOperations {
     return new Items({
       after: args.fields.after as string | undefined,
       signal: args.options.signal,
+      allowPartial: args.fields.allow_partial === true,
       fetch: (after) => this.#call(operation, route, { ...args, fields: { ...args.fields, after } }) as Promise<AnyPage>,
       items: (page) => (page as Record<string, unknown>)[key] as unknown[],
     });

@@ -22,11 +22,12 @@ export interface IterEventsParams extends Omit<ListEventsParams, "wait"> {
 interface Source<Item, Page> {
   after: string | undefined;
   signal: AbortSignal | undefined;
+  allowPartial?: boolean;
   fetch(after: string | undefined): Promise<Page>;
   items(page: Page): Item[];
 }
 
-/** The items of a list, for one `for await` at a time. Throws IncompleteError if it may lack some. */
+/** The items of a list, for one `for await` at a time. Only with allow_partial can it lack some. */
 export class Items<Item, Page extends AnyPage> implements AsyncIterable<Item> {
   /** The page that was fetched last, for fields such as opening_balance. */
   page: Page | undefined;
@@ -50,7 +51,7 @@ export class Items<Item, Page extends AnyPage> implements AsyncIterable<Item> {
     }
   }
 
-  /** Yields the pages that have not been fetched yet, including incomplete ones. */
+  /** Yields the pages that have not been fetched yet. */
   async *pages(): AsyncGenerator<Page, void> {
     while (!this.#ended) {
       const page = await this.#source.fetch(this.position);
@@ -64,6 +65,7 @@ export class Items<Item, Page extends AnyPage> implements AsyncIterable<Item> {
   }
 
   protected missingClusters(page: Page): string[] {
+    if (this.#source.allowPartial) return [];
     return [...(page.silent ?? []), ...(page.behind ?? [])];
   }
 

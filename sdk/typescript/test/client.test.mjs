@@ -166,6 +166,11 @@ test("an incomplete search throws, and pages() hands it over", async (t) => {
   }
 });
 
+test("a search with allow_partial yields what it has", async (t) => {
+  const { bank } = await serve(t, { transfers: [paid], silent: ["C2"] });
+  assert.equal((await ids(bank.iterSearchTransfers({ allow_partial: true }))).length, 1);
+});
+
 test("the position follows each event, and a silent cluster is not the end of the feed", async (t) => {
   const { bank } = await serve(
     t,

@@ -1,7 +1,7 @@
 package accountcmd
 
-// This file explains the empty results of periods that are older than the bank. They go by commit
-// time, and an imported history was committed at its import.
+// This file explains the surprising results of periods in a bank with an imported history. Periods go
+// by commit time, and that history was committed at its import.
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/text/cmdline"
 )
 
@@ -59,6 +60,39 @@ func daysBeforeFounding(a *app.App, cmd *cobra.Command) (first, last string, ok 
 		first = max(start.Format(time.DateOnly), firstEffectiveDate)
 	}
 	return first, last, last >= max(first, firstEffectiveDate)
+}
+
+// commitPeriod is the period of --from and --to, and what a command has listed in it.
+type commitPeriod struct {
+	from, to time.Time
+	earliest string // the first effective date of the listed payments, or "" if none has one
+}
+
+// add records the effective date of a listed payment, which may be "".
+func (p *commitPeriod) add(effectiveDate string) {
+	if effectiveDate != "" {
+		p.earliest = min(cmp.Or(p.earliest, effectiveDate), effectiveDate)
+	}
+}
+
+// hintAtEffectiveDates explains a list that may not be what the user expects: it has payments that
+// count on earlier days, or it is empty and later payments may count in the period.
+func (p *commitPeriod) hintAtEffectiveDates(a *app.App, cmd *cobra.Command, form datedForm, empty bool) {
+	first := p.from.Format(time.DateOnly)
+	last := ""
+	if !p.to.IsZero() {
+		last = p.to.Add(-1).Format(time.DateOnly) // a period excludes the time at which it ends
+	}
+	switch {
+	case p.earliest != "" && p.earliest < first:
+		if line := form(cmd, first, last); line != "" {
+			a.Notef("--from goes by commit time, so this includes payments that were backdated to before %s; to go by effective date, run: %s",
+				first, a.Command("%s", line))
+		}
+	case p.to.IsZero() || p.to.Before(a.Founded()): // for the latter, see hintBeforeFounding
+	case a.Format == output.Table && empty && flagText(cmd, "cursor") == "":
+		a.Notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
+	}
 }
 
 // flagText returns the value of a flag, or "" if the command does not have it.

@@ -32,7 +32,8 @@ func NewEventsCmd(a *app.App) *cobra.Command {
 	var cmd *cobra.Command
 	cmd = a.NewCommand("events", "List what has happened since a position in the event feed",
 		"Events are listed oldest first within each cluster. The command ends when it has caught up, and prints the position "+
-			"to continue from on stderr. Positions are the same as those of GET /v1/events.\n\n"+
+			"to continue from on stderr. Positions are the same as those of GET /v1/events. "+
+			"If a cluster does not respond, the command exits with code 4, and that cluster's events follow the position.\n\n"+
 			"With --follow, it then keeps printing new events, also after a failover or an outage. Ctrl-C prints the position and exits "+
 			"with code 0. Add --after now to skip the past. With -o jsonl, each line is a page of events, and the last line has the "+
 			"position. A program that reads from a pipe must store the position of the last event that it has handled, "+
@@ -109,10 +110,7 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 			}
 			a.Notef(positionNote, v.Next)
 		}
-		if limit > 0 && a.Format.IsSpreadsheet() { // the other formats are read as a feed, which continues
-			return app.CoverageError(client.Coverage{Silent: v.Silent}, "")
-		}
-		return nil
+		return app.CoverageError(client.Coverage{Silent: v.Silent})
 	})
 }
 

@@ -30,11 +30,11 @@ var silentC2 = client.Coverage{Silent: []string{"C2"}}
 
 func (lacksCluster) Search(context.Context, client.SearchQuery) (client.SearchPage, error) {
 	found := client.FoundTransfer{Key: client.ID{1}, Outcome: client.Committed, Parts: []client.Part{{From: 1, To: 2, Amount: client.Units(3)}}}
-	return client.SearchPage{Transfers: []client.FoundTransfer{found}, Coverage: silentC2}, nil
+	return client.SearchPage{Transfers: []client.FoundTransfer{found}, Coverage: silentC2}, silentC2.Incomplete()
 }
 
 func (lacksCluster) PaymentTotals(context.Context, client.TotalsQuery) (client.PaymentTotals, error) {
-	return client.PaymentTotals{Coverage: silentC2}, nil
+	return client.PaymentTotals{Coverage: silentC2}, silentC2.Incomplete()
 }
 
 func (lacksCluster) EventsOf(context.Context, client.EventQuery) (client.Events, error) {

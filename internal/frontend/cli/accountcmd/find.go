@@ -40,8 +40,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 			"Without words or flags, it lists the newest payments of the bank.\n\n"+
 			"Erased text is not found, and refused transfers only with --declined --transfers. Plain, CSV and xlsx output has all results unless --limit is set. "+
 			"If there are more results, the command for the next page is printed on stderr.\n\n"+
-			"If a cluster does not respond or its search index is being rebuilt, the command prints what it has found, "+
-			"names the cluster, and exits with code 4.",
+			incompleteHelp,
 		func(ctx context.Context, args []string) error {
 			q.Text = strings.Join(args, " ")
 			if a.ExportsAll(cmd) {
@@ -49,7 +48,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 			}
 			flags.amounts = typedAmountsOf(cmd)
 			flags.holds = flags.holds || q.Declined && !flags.transfers
-			return runFind(ctx, a, q, &flags, givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "output"))
+			return runFind(ctx, a, cmd, q, &flags)
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv\n" +
@@ -76,6 +75,7 @@ func NewFindCmd(a *app.App) *cobra.Command {
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // hides the default, which the usage text explains
 	f.StringVar(&q.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
+	allowPartialFlag(f, &q.AllowPartial)
 	return hintBeforeFounding(a, cmd, datedSearch)
 }
 
@@ -90,18 +90,18 @@ func completeSearch(a *app.App, q *client.SearchQuery, f *findFlags) (err error)
 	if f.related && a.Format != output.Table && !a.Format.IsJSON() {
 		return exit.Usagef("--related needs -o table or -o json; to export captures or refunds, use --hold or --refund-of")
 	}
-	q.Metadata, err = metadataFilter(f.metadata)
-	if f.from != "" && err == nil {
-		q.From, err = a.ParseStart(f.from)
+	if err := checkPartial(a, q.AllowPartial); err != nil {
+		return err
 	}
-	if f.to != "" && err == nil {
-		q.To, err = a.ParseEnd(f.to)
+	if q.Metadata, err = metadataFilter(f.metadata); err != nil {
+		return err
 	}
+	q.From, q.To, err = a.ParsePeriod(f.from, f.to)
 	return err
 }
 
-// runFind prints the results of a search. again has the flags of the command for the next page.
-func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findFlags, again string) error {
+// runFind prints the results of a search.
+func runFind(ctx context.Context, a *app.App, cmd *cobra.Command, q client.SearchQuery, flags *findFlags) error {
 	v := report.Found{Results: []report.FoundItem{}}
 	if err := completeSearch(a, &q, flags); err != nil {
 		return a.Answer(&v, &v.Error, err, nil)
@@ -116,17 +116,21 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 			return err
 		}
 		wanted, printed, columns := q.Limit, 0, foundColumns(a, flags.holds, q.Declined)
+		allowPartial := q.AllowPartial
+		period := commitPeriod{from: q.From, to: q.To}
 		for ; !e.Begun || v.Next != "" && printed < wanted && e.Err == nil; q.Cursor = v.Next {
 			q.Limit = min(wanted-printed, client.MaxSearchLimit)
 			page, err := findPage(ctx, a, c, q, flags)
-			if err != nil {
+			if err != nil && page.Incomplete() == nil {
 				return err
 			}
+			q.AllowPartial = q.AllowPartial || err != nil // the later pages need not wait again
 			if !e.Begun {
 				e.BeginWith(&v, "results", columns.String(), "")
 			}
 			for i := range page.Items {
 				printFound(a, e, columns, &page.Items[i])
+				period.add(page.Items[i].EffectiveDate)
 			}
 			v.Next, printed = page.Next, printed+len(page.Items)
 			v.Coverage = bank.MergeCoverage(v.Coverage, page.Coverage)
@@ -135,12 +139,13 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 		if printed == 0 {
 			warnOfUnknownOwner(ctx, a, c, q.Owner)
 		}
-		err = app.CoverageError(v.Coverage, "the search index of %s is not up to date")
+		err = partialError(a, v.Coverage, allowPartial)
 		switch {
 		case a.Format.IsJSON() || e.Err != nil:
 		case v.Next != "":
+			again := givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "allow-partial", "output")
 			a.Notef("older results: %s", a.Command("find --cursor %s%s", v.Next, again))
-		case printed == 0 && err == nil:
+		case printed == 0 && v.Incomplete() == nil:
 			a.Notef("nothing matches")
 			if hint := amountHint(&q, flags.holds); hint != "" {
 				a.Notef("%s", hint)
@@ -149,10 +154,14 @@ func runFind(ctx context.Context, a *app.App, q client.SearchQuery, flags *findF
 		if q.Declined && flags.holds && a.Format == output.Table && e.Err == nil {
 			a.Notef("this lists only holds; to list declined transfers, use --declined --transfers")
 		}
-		if err == nil && e.Err == nil {
-			suggestRelated(ctx, a, c, q, flags, printed > 0)
+		if v.Incomplete() != nil || e.Err != nil {
+			return err
 		}
-		return err
+		if !flags.holds && !q.Declined && q.EffectiveFrom == "" && q.EffectiveTo == "" {
+			period.hintAtEffectiveDates(a, cmd, datedSearch, printed == 0)
+		}
+		suggestRelated(ctx, a, c, q, flags, printed > 0)
+		return nil
 	})
 }
 
@@ -176,6 +185,7 @@ func suggestRelated(ctx context.Context, a *app.App, c app.Backend, q client.Sea
 		a.Notef("to see captures and refunds too, add --related")
 	}
 	q.Limit, q.Cursor = 1, ""
+	q.AllowPartial = true // a hint is not worth a wait
 	if !flags.holds && !q.Declined {
 		if page, err := bank.New(c, nil).SearchHolds(ctx, app.Operator, bank.Search{SearchQuery: q}); err == nil && len(page.Items) > 0 {
 			a.Notef("a hold matches; to see it with its captures, add --holds --related")

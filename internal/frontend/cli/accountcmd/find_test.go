@@ -18,7 +18,6 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/clitest"
-	"raftbank/lab/fixtures/skip"
 )
 
 // searchBank is a bank of three real clusters behind the HTTP API. A token is the name of its owner,
@@ -201,7 +200,6 @@ func TestSearchAndTotals(t *testing.T) {
 	b.run(exit.Refused, "raftbank find 4711; to make sure", "get-transfer", "4711")
 	b.run(exit.OK, "the owner boks has no accounts", "totals", "--owner", "boks")
 	b.run(exit.OK, "the owner boks has no accounts", "find", "--owner", "boks")
-	b.run(exit.OK, "warning: the period is empty", "history", mia, "--from", "2026-12-27", "--to", "2026-12-26")
 	b.run(exit.Usage, "use KEY=VALUE", "find", "--metadata", "order")
 	b.run(exit.OK, "date,currency,payments,refunds,paid,refunded,volume,fees,top_ups,payouts,to_asset,", "totals", "--from", yesterday, "-o", "csv")
 	b.run(exit.Usage, "the limit for the interval day is 366", "totals", "--from", "2020-01-01")
@@ -214,24 +212,4 @@ func TestSearchAndTotals(t *testing.T) {
 	if _, text := clitest.RunLine(t, b.client, "history "+shop+" -o csv"); strings.Contains(text, "Schmidt") || !strings.Contains(text, "first night") {
 		t.Errorf("only the text of %s must be erased:\n%s", noah, text)
 	}
-}
-
-func TestASilentClusterIsNamed(t *testing.T) {
-	skip.Slow(t)
-	if testing.Short() {
-		t.Skip("waits for a cluster that does not answer")
-	}
-	t.Parallel()
-	ports, err := freeport.Take(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	topology, dir := loadtest.Topology(2, 20, ports), t.TempDir()
-	defer clitest.RunServers(t, topology, dir, 1)()
-	stop := clitest.RunServers(t, topology, dir, 2)
-	b := &searchBank{T: t, client: clitest.AwaitBank(t, topology)}
-	b.run(exit.OK, "committed", "transfer", "1", "2", "5", "--reference", "here 4711")
-	b.run(exit.OK, "committed", "transfer", "11", "12", "5", "--reference", "there 4711")
-	stop()
-	b.run(exit.Unavailable, "here_4711", "find", "4711")
 }

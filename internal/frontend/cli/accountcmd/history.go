@@ -46,20 +46,11 @@ func NewHistoryCmd(a *app.App) *cobra.Command {
 			"the lines that moved money. Choose it with --currency if the account has several. With --cluster, the statement "+
 			"has all lines of that cluster's share instead.",
 		func(ctx context.Context, _ []string) (err error) {
-			if from != "" {
-				o.From, err = a.ParseStart(from)
-			}
-			if to != "" && err == nil {
-				o.To, err = a.ParseEnd(to)
-			}
-			if err == nil {
-				o.Effective, err = withKnownAt(a, o.Effective, knownAt)
-			}
-			if err != nil {
+			if o.From, o.To, err = a.ParsePeriod(from, to); err != nil {
 				return err
 			}
-			if to != "" && !o.From.Before(o.To) {
-				a.Tellf("warning: the period is empty, because --from %s is not before --to %s", from, to)
+			if o.Effective, err = withKnownAt(a, o.Effective, knownAt); err != nil {
+				return err
 			}
 			if a.ExportsAll(cmd) || (from != "" || o.Effective.From != "") && !cmd.Flags().Changed("limit") {
 				o.Limit = allRows
@@ -114,7 +105,7 @@ func runHistory(ctx context.Context, a *app.App, cmd *cobra.Command, o client.Hi
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) error {
-		s := &statement{Export: e, word: word, head: &v}
+		s := &statement{Export: e, word: word, head: &v, period: commitPeriod{from: o.From, to: o.To}}
 		err := exportStatement(ctx, a, c, s, o)
 		if errors.Is(err, client.ErrCurrencyNeeded) {
 			return exit.Usagef("%s with --currency", exit.From(err).Err.Message)
@@ -132,7 +123,7 @@ func runHistory(ctx context.Context, a *app.App, cmd *cobra.Command, o client.Hi
 			a.Notef("opening balance %s, closing balance %s", a.Money(v.OpeningBalance, code), a.Money(v.ClosingBalance, code))
 		}
 		if err == nil && e.Err == nil {
-			s.hintAtEffectiveDates(cmd, &o)
+			s.period.hintAtEffectiveDates(a, cmd, datedStatement, s.rows == 0)
 		}
 		if v.Provisional && !o.To.IsZero() && !a.Format.IsJSON() {
 			a.Notef(provisionalNote)
@@ -148,11 +139,10 @@ func runHistory(ctx context.Context, a *app.App, cmd *cobra.Command, o client.Hi
 // statement is a statement that is being printed.
 type statement struct {
 	*app.Export
-	word string          // the account, as the user typed it
-	head *client.History // the first page without its lines, and with the latest cursor
-	rows int             // how many were printed; the table has fewer rows than the statement has lines
-	// earliest is the first effective date of the posted lines, or "" if none has one.
-	earliest string
+	word   string          // the account, as the user typed it
+	head   *client.History // the first page without its lines, and with the latest cursor
+	rows   int             // how many were printed; the table has fewer rows than the statement has lines
+	period commitPeriod    // with the effective dates of the posted lines
 	// shown has the ids in the table format, which shows each transfer once. It has two generations,
 	// so that it stays small; the lines of one transfer are close together.
 	shown [2]map[string]bool
@@ -160,27 +150,6 @@ type statement struct {
 
 // shownIDsMax is the size of one generation of statement.shown.
 const shownIDsMax = 100_000
-
-// hintAtEffectiveDates explains a period whose lines may not be those that the user expects: it
-// lists payments that count on earlier days, or it is empty and later payments may count in it.
-func (s *statement) hintAtEffectiveDates(cmd *cobra.Command, o *client.HistoryOptions) {
-	a := s.App
-	first := o.From.Format(time.DateOnly)
-	last := ""
-	if !o.To.IsZero() {
-		last = o.To.Add(-1).Format(time.DateOnly) // a period excludes the time at which it ends
-	}
-	switch {
-	case s.earliest != "" && s.earliest < first:
-		if line := datedStatement(cmd, first, last); line != "" {
-			a.Notef("--from goes by commit time, so this includes payments that were backdated to before %s; to go by effective date, run: %s",
-				first, a.Command("%s", line))
-		}
-	case o.To.IsZero() || o.To.Before(a.Founded()): // for the latter, see hintBeforeFounding
-	case a.Format == output.Table && s.rows == 0 && o.Cursor == "":
-		a.Notef("--from and --to go by commit time; for backdated or imported payments, use --effective-from and --effective-to")
-	}
-}
 
 // exportStatement reads and prints pages until it has o.Limit rows.
 func exportStatement(ctx context.Context, a *app.App, c app.Backend, s *statement, o client.HistoryOptions) error {
@@ -251,8 +220,8 @@ func (s *statement) add(l *bank.Entry) {
 	}
 	s.printLine(l)
 	s.rows++
-	if l.Result == client.LinePosted && l.EffectiveDate != "" {
-		s.earliest = min(cmp.Or(s.earliest, l.EffectiveDate), l.EffectiveDate)
+	if l.Result == client.LinePosted {
+		s.period.add(l.EffectiveDate)
 	}
 }
 

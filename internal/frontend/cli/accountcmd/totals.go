@@ -28,8 +28,7 @@ func NewTotalsCmd(a *app.App) *cobra.Command {
 			"and the fees are what it paid. The table then calls the column paid \"received\".\n\n"+
 			"The command also shows what customers paid to and received from company accounts, by their present types. "+
 			"Those amounts include @world and @fees.\n\n"+
-			"Days without any of these are left out. If a cluster does not respond or its search index is being rebuilt, "+
-			"the command prints the totals that it has, names the cluster, and exits with code 4.",
+			"Days without any of these are left out. "+incompleteHelp,
 		func(ctx context.Context, _ []string) error { return runTotals(ctx, a, q, zone) })
 	cmd.Example = "  raftbank totals\n  raftbank totals --from 2026-12-01 --to 2026-12-31 --owner bookshop -o csv"
 	f := cmd.Flags()
@@ -38,11 +37,15 @@ func NewTotalsCmd(a *app.App) *cobra.Command {
 	f.StringVar(&zone, "time-zone", "", "days begin at midnight in this `ZONE`, such as Europe/Berlin (default: the local one)")
 	f.StringVar((*string)(&q.Interval), "interval", string(client.ByDay), "the `LENGTH` of a period: day, hour or 15m")
 	f.StringVar(&q.Owner, "owner", "", "add up only the accounts of this `OWNER`")
+	allowPartialFlag(f, &q.AllowPartial)
 	return hintBeforeFounding(a, cmd, datedTotals)
 }
 
 func runTotals(ctx context.Context, a *app.App, q client.TotalsQuery, zone string) (err error) {
 	v := report.Totals{Totals: []client.PeriodTotal{}}
+	if err := checkPartial(a, q.AllowPartial); err != nil {
+		return a.Answer(&v, &v.Error, err, nil)
+	}
 	q.Location = time.Local
 	if zone != "" {
 		if q.Location, err = zonename.Load(zone); err != nil {
@@ -58,11 +61,11 @@ func runTotals(ctx context.Context, a *app.App, q client.TotalsQuery, zone strin
 		}
 		return got, err
 	})
-	if err != nil {
+	if err != nil && got.Incomplete() == nil {
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	v.Totals, v.Coverage = append(v.Totals, got.Totals...), got.Coverage
-	err = app.CoverageError(v.Coverage, "%s has unfinished transfers that could count, or its search index is not up to date")
+	err = partialError(a, v.Coverage, q.AllowPartial)
 	return a.AnswerList(&v, &v.Error, err, func(w io.Writer) {
 		booksCommands{a}.printer().Totals(w, v.Totals, &q)
 		otherAssets := func(t client.PeriodTotal) bool {

@@ -16,6 +16,26 @@ func (a *App) ParseStart(text string) (time.Time, error) { return a.parseTime(te
 // Error: usage.
 func (a *App) ParseEnd(text string) (time.Time, error) { return a.parseTime(text, 1) }
 
+// ParsePeriod reads the values of --from and --to, as ParseStart and ParseEnd do. An empty one gives
+// the zero time. Error: usage, also for a period that ends before it begins.
+func (a *App) ParsePeriod(from, to string) (start, end time.Time, err error) {
+	if from != "" {
+		start, err = a.ParseStart(from)
+	}
+	if to == "" || err != nil {
+		return start, end, err
+	}
+	if end, err = a.ParseEnd(to); err != nil {
+		return start, end, err
+	}
+	// A date ends where the next one begins, so the client cannot tell this mistake from an empty period.
+	endsOnEarlierDay := len(to) == len(time.DateOnly) && start.Equal(end)
+	if from != "" && (start.After(end) || endsOnEarlierDay) {
+		err = exit.Usagef("the period ends before it begins: --from is %s, and --to is %s", from, to)
+	}
+	return start, end, err
+}
+
 // parseTime reads a time, in which seconds, their fraction and the offset are optional. For a date,
 // it returns the start of the local day that is daysLater after it. Error: usage.
 func (a *App) parseTime(text string, daysLater int) (time.Time, error) {

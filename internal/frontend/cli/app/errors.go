@@ -140,18 +140,10 @@ func (a *App) NoServerAtAll(found *client.Error) *exit.Error {
 }
 
 // CoverageError returns the error of an answer that may lack some cluster's payments, or nil.
-// behind is the format string of the message for a cluster that lags; its argument is the cluster's
-// name.
-func CoverageError(v client.Coverage, behind string) error {
-	var reasons []string
-	for _, cluster := range v.Silent {
-		reasons = append(reasons, cluster+" did not respond")
-	}
-	for _, cluster := range v.Behind {
-		reasons = append(reasons, fmt.Sprintf(behind, cluster))
-	}
-	if reasons == nil {
+func CoverageError(v client.Coverage) error {
+	err := v.Incomplete()
+	if err == nil {
 		return nil
 	}
-	return exit.Temporaryf("the result may be incomplete: %s", strings.Join(reasons, "; ")).Hint("try again, or check the clusters: raftbank status")
+	return exit.Temporaryf("%v", err).Hint("try again, or check the clusters: raftbank status")
 }

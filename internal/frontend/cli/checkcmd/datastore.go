@@ -155,7 +155,7 @@ func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q clien
 func silentCluster(servers []client.ServerDatastore) error {
 	for _, s := range servers {
 		if !slices.ContainsFunc(servers, func(other client.ServerDatastore) bool { return other.Up && other.Shard == s.Shard }) {
-			return app.CoverageError(client.Coverage{Silent: []string{s.Cluster}}, "")
+			return app.CoverageError(client.Coverage{Silent: []string{s.Cluster}})
 		}
 	}
 	return nil

@@ -184,7 +184,7 @@ func positive(word string, amount bank.Amount) bank.Amount {
 // refundsOf converts the refunds in a payment's trace for printing.
 func refundsOf(t *bank.Trace) report.Refunds {
 	all := &t.Refunds
-	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts, RefundsUnknown: t.RefundsUnknown}
+	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts, RefundsUnknown: t.Refunds.Unknown}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, report.Refund{
 			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), UUID: r.UUID, Outcome: r.Status, CommittedAt: r.CommittedAt,

@@ -165,7 +165,7 @@ func (b *Bank) awaitFinished(ctx context.Context, id client.ID) (first, now clie
 	begin := time.Now()
 	err = b.Await(ctx, func(ctx context.Context) error {
 		next, err := b.Client.GetTransfer(ctx, id)
-		if err != nil {
+		if err != nil && next.Error == nil { // a partial record shows what is unfinished
 			return err
 		}
 		if now = next; first.ID == "" || unfinished(now) && !unfinished(first) { // the requests were still in transit

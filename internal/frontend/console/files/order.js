@@ -51,12 +51,12 @@ export const findHold = (id, payer, signal) => find("/v1/holds/{id}", { path: { 
  * @returns {Promise<Order>}
  */
 export async function orderOfHold(hold, signal, known) {
-  const page = await orNull(get("/v1/transfers", { query: { hold: hold.key, limit: maxCaptures }, signal }));
+  const page = await orNull(get("/v1/transfers", { query: { hold: hold.key, limit: maxCaptures, allow_partial: true }, signal }));
   const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && (!hold.from || t.parts?.at(0)?.from === hold.from));
   const payments = [...(known ? [known] : []), ...await Promise.all(others.map((t) => readWhole(t, signal)))].sort(byTime);
   const [refunds, sums] = await Promise.all([refundsOf(payments, signal), sumsOf(payments, hold.from || null, signal)]);
   const partial = !!sums && BigInt(sums.captured) < BigInt(hold.captured);
-  const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key }, signal }));
+  const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key, allow_partial: true }, signal }));
   const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;
   return { key: hold.key, hold: { ...hold, id }, payments, refunds, sums, partial, opened: known?.key };
 }
@@ -93,7 +93,7 @@ const refundsOf = async (payments, signal) => (await Promise.all(payments.flatMa
 async function withSendersID(transfer, signal) {
   if (transfer.reason === "insufficient_funds") return withFunds(transfer, signal);
   if (isReadable(transfer.id)) return transfer;
-  const page = await orNull(get("/v1/transfers", { query: { q: transfer.key }, signal }));
+  const page = await orNull(get("/v1/transfers", { query: { q: transfer.key, allow_partial: true }, signal }));
   return { ...transfer, id: page?.transfers.find((t) => t.key === transfer.key)?.id ?? transfer.id };
 }
 
@@ -110,7 +110,7 @@ export const byTime = (a, b) => Date.parse(a.committed_at ?? "9999") - Date.pars
  * @param {AbortSignal} signal
  */
 async function withFunds(transfer, signal) {
-  const page = await orNull(get("/v1/transfers", { query: { q: transfer.key, declined: true }, signal }));
+  const page = await orNull(get("/v1/transfers", { query: { q: transfer.key, declined: true, allow_partial: true }, signal }));
   const { available, reason_account } = page?.transfers.find((t) => t.key === transfer.key) ?? {};
   return { ...transfer, available, reason_account };
 }

@@ -21,7 +21,7 @@ import { downloadButtons, every, incomplete, metadataFilter, PagedList, period, 
 export async function searchPayments(filters, after, signal) {
   /** @type {routes.Query<"/v1/transfers">} */
   const query = filters;
-  const page = await get("/v1/transfers", { query: { ...query, after }, signal });
+  const page = await get("/v1/transfers", { query: { ...query, after, allow_partial: true }, signal });
   return { items: page.transfers, next: page.next, warning: incomplete(page) };
 }
 
@@ -36,7 +36,7 @@ export async function searchPayments(filters, after, signal) {
 export async function searchHolds(filters, after, signal) {
   /** @type {routes.Query<"/v1/holds">} */
   const query = filters;
-  const page = await get("/v1/holds", { query: { ...query, after }, signal });
+  const page = await get("/v1/holds", { query: { ...query, after, allow_partial: true }, signal });
   return { items: page.holds, next: page.next, warning: incomplete(page) };
 }
 

@@ -51,11 +51,13 @@ class _Cursor(Generic[Item, Page]):
         return not page.get("next")
 
     def _missing_clusters(self, page: Page) -> list[str]:
+        if self._arguments.get("allow_partial"):
+            return []
         return [*page.get("silent", []), *page.get("behind", [])]
 
 
 class Items(_Cursor[Item, Page]):
-    """Iterates over the items of a list. Raises IncompleteError if a page may lack some.
+    """Iterates over the items of a list. Only with allow_partial can it lack some.
 
     Attributes:
         page: The page that was fetched last, for fields such as "opening_balance".
@@ -72,7 +74,7 @@ class Items(_Cursor[Item, Page]):
         return self._take()
 
     def pages(self) -> Iterator[Page]:
-        """Yields the pages that have not been fetched yet, including incomplete ones."""
+        """Yields the pages that have not been fetched yet."""
         while not self._ended:
             yield self._advance(self._fetch())
 
@@ -91,7 +93,7 @@ class AsyncItems(_Cursor[Item, Page]):
         return self._take()
 
     async def pages(self) -> AsyncIterator[Page]:
-        """Yields the pages that have not been fetched yet, including incomplete ones."""
+        """Yields the pages that have not been fetched yet."""
         while not self._ended:
             yield self._advance(await self._fetch())
 
