@@ -40,10 +40,10 @@ class AsyncMethods(ABC):
 
         Args:
             names: Return the customers' accounts with these names, in this order: 1 to 100
-                different names, separated by commas. It can be combined only with at, and cannot be
-                exported. Each balance is as fresh as that of a single account, and the request gets
-                503 if one is in doubt or its cluster does not answer. Without at, the list is not a
-                snapshot.
+                different names, separated by commas or in repeated parameters. It can be combined
+                only with at, and cannot be exported. Each balance is as fresh as that of a single
+                account, and the request gets 503 if one is in doubt or its cluster does not answer.
+                Without at, the list is not a snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -106,10 +106,10 @@ class AsyncMethods(ABC):
 
         Args:
             names: Return the customers' accounts with these names, in this order: 1 to 100
-                different names, separated by commas. It can be combined only with at, and cannot be
-                exported. Each balance is as fresh as that of a single account, and the request gets
-                503 if one is in doubt or its cluster does not answer. Without at, the list is not a
-                snapshot.
+                different names, separated by commas or in repeated parameters. It can be combined
+                only with at, and cannot be exported. Each balance is as fresh as that of a single
+                account, and the request gets 503 if one is in doubt or its cluster does not answer.
+                Without at, the list is not a snapshot.
             owner: Return only the accounts of this owner.
             prefix: Return only accounts whose names start with this prefix.
             currency: Return only accounts in this currency, such as EUR.
@@ -1525,8 +1525,8 @@ class AsyncMethods(ABC):
         Args:
             after: The position to resume from: the 'after' of an event or the 'next' of a page. Use
                 'now' for new events only. Omit it to start at the bank's first event.
-            types: The types of events to return. The default is committed. All types share their
-                positions.
+            types: The types of events to return, separated by commas or in repeated parameters. The
+                default is committed. All types share their positions.
             allow_unnamed: Do not wait for the name of an account whose cluster is down. The event
                 then has the account's number, and lists it in 'unnamed'.
             limit: End the response after this many events. Without it, the stream never ends.
@@ -1570,8 +1570,8 @@ class AsyncMethods(ABC):
         Args:
             after: The position to resume from: the 'after' of an event or the 'next' of a page. Use
                 'now' for new events only. Omit it to start at the bank's first event.
-            types: The types of events to return. The default is committed. All types share their
-                positions.
+            types: The types of events to return, separated by commas or in repeated parameters. The
+                default is committed. All types share their positions.
             allow_unnamed: Do not wait for the name of an account whose cluster is down. The event
                 then has the account's number, and lists it in 'unnamed'.
             limit: The maximum number of events per page.
@@ -1616,8 +1616,8 @@ class AsyncMethods(ABC):
             time_zone: The zone of the file's times.
             after: The position to resume from: the 'after' of an event or the 'next' of a page. Use
                 'now' for new events only. Omit it to start at the bank's first event.
-            types: The types of events to return. The default is committed. All types share their
-                positions.
+            types: The types of events to return, separated by commas or in repeated parameters. The
+                default is committed. All types share their positions.
             allow_unnamed: Do not wait for the name of an account whose cluster is down. The event
                 then has the account's number, and lists it in 'unnamed'.
         """
@@ -1652,6 +1652,7 @@ class AsyncMethods(ABC):
         amount: int | None = None,
         net: int | None = None,
         currency: str | None = None,
+        allow_partial: bool | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
@@ -1688,6 +1689,8 @@ class AsyncMethods(ABC):
                 the last one.
             currency: The currency of amount and net, such as EUR. It is required unless account is
                 a customer's account, or all accounts of the owner have the same currency.
+            allow_partial: Accept a response that may lack the payments of the clusters in 'silent'
+                and 'behind'. Without it, the request waits for them, and gets 503 at its deadline.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1711,6 +1714,7 @@ class AsyncMethods(ABC):
                     "amount": amount,
                     "net": net,
                     "currency": currency,
+                    "allow_partial": allow_partial,
                     "declined": declined,
                 },
             ),
@@ -1733,6 +1737,7 @@ class AsyncMethods(ABC):
         amount: int | None = None,
         net: int | None = None,
         currency: str | None = None,
+        allow_partial: bool | None = None,
         declined: bool | None = None,
     ) -> AsyncItems[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
@@ -1768,6 +1773,8 @@ class AsyncMethods(ABC):
                 the last one.
             currency: The currency of amount and net, such as EUR. It is required unless account is
                 a customer's account, or all accounts of the owner have the same currency.
+            allow_partial: Accept a response that may lack the payments of the clusters in 'silent'
+                and 'behind'. Without it, the request waits for them, and gets 503 at its deadline.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1790,6 +1797,7 @@ class AsyncMethods(ABC):
                 "amount": amount,
                 "net": net,
                 "currency": currency,
+                "allow_partial": allow_partial,
                 "declined": declined,
             },
             "holds",
@@ -2137,6 +2145,7 @@ class AsyncMethods(ABC):
         time_zone: str | None = None,
         interval: Literal["day", "hour", "15m"] | None = None,
         owner: str | None = None,
+        allow_partial: bool | None = None,
     ) -> t.PaymentTotals:
         """Get daily totals (GET /v1/totals).
 
@@ -2153,11 +2162,21 @@ class AsyncMethods(ABC):
                 7 by 15m.
             owner: Add up only this owner's accounts. A token with an owner is always limited to
                 that owner.
+            allow_partial: Accept a response that may lack the payments of the clusters in 'silent'
+                and 'behind'. Without it, the request waits for them, and gets 503 at its deadline.
         """
         return cast(
             t.PaymentTotals,
             await self._call(
-                "get_totals", {"from": from_, "to": to, "time_zone": time_zone, "interval": interval, "owner": owner}
+                "get_totals",
+                {
+                    "from": from_,
+                    "to": to,
+                    "time_zone": time_zone,
+                    "interval": interval,
+                    "owner": owner,
+                    "allow_partial": allow_partial,
+                },
             ),
         )
 
@@ -2217,6 +2236,7 @@ class AsyncMethods(ABC):
         amount: int | None = None,
         net: int | None = None,
         currency: str | None = None,
+        allow_partial: bool | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2228,9 +2248,9 @@ class AsyncMethods(ABC):
         Finds transfers on all clusters, newest first. All filters must match; without any, it lists
         the newest transfers. Words match as a whole, ignoring case, accents and punctuation. Words
         that are joined by punctuation, as in an e-mail address, must be adjacent and in order.
-        Erased text is not found, and refused transfers only with 'declined'. Unless 'silent' or
-        'behind' names a cluster, the result includes every transfer that was acknowledged before
-        the request.
+        Erased text is not found, and refused transfers only with 'declined'. Without
+        'allow_partial', the result includes every transfer that was acknowledged before the
+        request.
 
         Args:
             q: Words that must all occur in the reference, the metadata values or the sender's id.
@@ -2261,6 +2281,8 @@ class AsyncMethods(ABC):
                 the last one.
             currency: The currency of amount and net, such as EUR. It is required unless account is
                 a customer's account, or all accounts of the owner have the same currency.
+            allow_partial: Accept a response that may lack the payments of the clusters in 'silent'
+                and 'behind'. Without it, the request waits for them, and gets 503 at its deadline.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2292,6 +2314,7 @@ class AsyncMethods(ABC):
                     "amount": amount,
                     "net": net,
                     "currency": currency,
+                    "allow_partial": allow_partial,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,
@@ -2318,6 +2341,7 @@ class AsyncMethods(ABC):
         amount: int | None = None,
         net: int | None = None,
         currency: str | None = None,
+        allow_partial: bool | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2357,6 +2381,8 @@ class AsyncMethods(ABC):
                 the last one.
             currency: The currency of amount and net, such as EUR. It is required unless account is
                 a customer's account, or all accounts of the owner have the same currency.
+            allow_partial: Accept a response that may lack the payments of the clusters in 'silent'
+                and 'behind'. Without it, the request waits for them, and gets 503 at its deadline.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2387,6 +2413,7 @@ class AsyncMethods(ABC):
                 "amount": amount,
                 "net": net,
                 "currency": currency,
+                "allow_partial": allow_partial,
                 "hold": hold,
                 "refund_of": refund_of,
                 "effective_from": effective_from,

@@ -108,6 +108,7 @@ ROUTES = {
             "amount",
             "net",
             "currency",
+            "allow_partial",
             "declined",
         ],
         "",
@@ -122,7 +123,9 @@ ROUTES = {
     "release_hold": Route("PUT", "/v1/holds/{id}/release", ["from"], "", "Hold"),
     "erase_hold_text": Route("DELETE", "/v1/holds/{id}/text", ["from"], "", "Hold"),
     "get_status": Route("GET", "/v1/status", [], "", "BankStatus"),
-    "get_totals": Route("GET", "/v1/totals", ["from", "to", "time_zone", "interval", "owner"], "", "PaymentTotals"),
+    "get_totals": Route(
+        "GET", "/v1/totals", ["from", "to", "time_zone", "interval", "owner", "allow_partial"], "", "PaymentTotals"
+    ),
     "search_transfers": Route(
         "GET",
         "/v1/transfers",
@@ -141,6 +144,7 @@ ROUTES = {
             "amount",
             "net",
             "currency",
+            "allow_partial",
             "hold",
             "refund_of",
             "effective_from",

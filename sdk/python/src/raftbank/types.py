@@ -1959,6 +1959,9 @@ class Transfer(TypedDict):
     refunded: NotRequired[list[int]]
     # The payment's refunds, oldest first. Returned only by GET.
     refunds: NotRequired[list[RefundSummary]]
+    # The payment may have refunds, but they could not be read, because a cluster did not
+    # respond. A search with refund_of fails instead.
+    refunds_unknown: NotRequired[bool]
     # When the transfer was declined. Returned only by a search for declined transfers.
     refused_at: NotRequired[str]
     # committed: the money moved. aborted: no money moved, and this request never commits; only
@@ -2062,11 +2065,12 @@ TrialBalance = TypedDict(
 class PaymentTotals(TypedDict):
     """The totals of the payments of some days."""
 
-    # Clusters whose search index is not up to date, for example while it is rebuilt. For
-    # totals, also clusters with unfinished transfers that could count. Some of their payments
-    # may be missing.
+    # Only with allow_partial: clusters whose search index is not up to date, for example while
+    # it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some
+    # of their payments may be missing.
     behind: NotRequired[list[str]]
-    # Clusters that did not respond. Their payments are missing from this response.
+    # Only with allow_partial: clusters that did not respond. Their payments are missing from
+    # this response.
     silent: NotRequired[list[str]]
     # The time zone of the periods.
     time_zone: str
@@ -2235,9 +2239,9 @@ Hold = TypedDict(
 class TransferPage(TypedDict):
     """A page of the transfers that a search has found."""
 
-    # Clusters whose search index is not up to date, for example while it is rebuilt. For
-    # totals, also clusters with unfinished transfers that could count. Some of their payments
-    # may be missing.
+    # Only with allow_partial: clusters whose search index is not up to date, for example while
+    # it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some
+    # of their payments may be missing.
     behind: NotRequired[list[str]]
     # Clusters that did not respond, so that some of their accounts appear by number instead of
     # by name. It is present only at the top level of a response.
@@ -2245,7 +2249,8 @@ class TransferPage(TypedDict):
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.
     next: NotRequired[str]
-    # Clusters that did not respond. Their payments are missing from this response.
+    # Only with allow_partial: clusters that did not respond. Their payments are missing from
+    # this response.
     silent: NotRequired[list[str]]
     # The transfers, newest first. Their status is committed or in-doubt, or with declined,
     # aborted.
@@ -2331,9 +2336,9 @@ class HoldPage(TypedDict):
 class HoldSearchPage(TypedDict):
     """A page of the holds that a search has found."""
 
-    # Clusters whose search index is not up to date, for example while it is rebuilt. For
-    # totals, also clusters with unfinished transfers that could count. Some of their payments
-    # may be missing.
+    # Only with allow_partial: clusters whose search index is not up to date, for example while
+    # it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some
+    # of their payments may be missing.
     behind: NotRequired[list[str]]
     # The holds, newest first.
     holds: list[Hold]
@@ -2343,7 +2348,8 @@ class HoldSearchPage(TypedDict):
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.
     next: NotRequired[str]
-    # Clusters that did not respond. Their payments are missing from this response.
+    # Only with allow_partial: clusters that did not respond. Their payments are missing from
+    # this response.
     silent: NotRequired[list[str]]
 
 

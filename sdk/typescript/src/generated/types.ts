@@ -1130,7 +1130,7 @@ interface components {
         };
         /** @description A page of the holds that a search has found. */
         HoldSearchPage: {
-            /** @description Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
+            /** @description Only with allow_partial: clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
             behind?: string[];
             /** @description The holds, newest first. */
             holds: components["schemas"]["Hold"][];
@@ -1138,7 +1138,7 @@ interface components {
             names_missing?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
-            /** @description Clusters that did not respond. Their payments are missing from this response. */
+            /** @description Only with allow_partial: clusters that did not respond. Their payments are missing from this response. */
             silent?: string[];
         } & {
             [key: string]: unknown;
@@ -1402,9 +1402,9 @@ interface components {
         };
         /** @description The totals of the payments of some days. */
         PaymentTotals: {
-            /** @description Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
+            /** @description Only with allow_partial: clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
             behind?: string[];
-            /** @description Clusters that did not respond. Their payments are missing from this response. */
+            /** @description Only with allow_partial: clusters that did not respond. Their payments are missing from this response. */
             silent?: string[];
             /** @description The time zone of the periods. */
             time_zone: string;
@@ -2099,6 +2099,8 @@ interface components {
             refunded?: (bigint)[];
             /** @description The payment's refunds, oldest first. Returned only by GET. */
             refunds?: components["schemas"]["RefundSummary"][];
+            /** @description The payment may have refunds, but they could not be read, because a cluster did not respond. A search with refund_of fails instead. */
+            refunds_unknown?: boolean;
             /**
              * Format: date-time
              * @description When the transfer was declined. Returned only by a search for declined transfers.
@@ -2168,13 +2170,13 @@ interface components {
         };
         /** @description A page of the transfers that a search has found. */
         TransferPage: {
-            /** @description Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
+            /** @description Only with allow_partial: clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
             behind?: string[];
             /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. It is present only at the top level of a response. */
             names_missing?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
-            /** @description Clusters that did not respond. Their payments are missing from this response. */
+            /** @description Only with allow_partial: clusters that did not respond. Their payments are missing from this response. */
             silent?: string[];
             /** @description The transfers, newest first. Their status is committed or in-doubt, or with declined, aborted. */
             transfers: components["schemas"]["Transfer"][];
@@ -2431,7 +2433,7 @@ interface components {
             [key: string]: unknown;
         };
         ListAccountsParams: {
-            /** @description Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas. It can be combined only with at, and cannot be exported. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot. */
+            /** @description Return the customers' accounts with these names, in this order: 1 to 100 different names, separated by commas or in repeated parameters. It can be combined only with at, and cannot be exported. Each balance is as fresh as that of a single account, and the request gets 503 if one is in doubt or its cluster does not answer. Without at, the list is not a snapshot. */
             names?: string[];
             /** @description Return only the accounts of this owner. */
             owner?: string;
@@ -2810,7 +2812,7 @@ interface components {
         GetEventsParams: {
             /** @description The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event. */
             after?: string;
-            /** @description The types of events to return. The default is committed. All types share their positions. */
+            /** @description The types of events to return, separated by commas or in repeated parameters. The default is committed. All types share their positions. */
             types?: ("committed" | "hold_placed" | "hold_extended" | "hold_ended" | "account_opened" | "account_changed" | "text_erased" | "hold_adjusted")[];
             /** @description Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'. */
             allow_unnamed?: boolean;
@@ -2829,7 +2831,7 @@ interface components {
         ListEventsParams: {
             /** @description The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event. */
             after?: string;
-            /** @description The types of events to return. The default is committed. All types share their positions. */
+            /** @description The types of events to return, separated by commas or in repeated parameters. The default is committed. All types share their positions. */
             types?: ("committed" | "hold_placed" | "hold_extended" | "hold_ended" | "account_opened" | "account_changed" | "text_erased" | "hold_adjusted")[];
             /** @description Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'. */
             allow_unnamed?: boolean;
@@ -2887,6 +2889,8 @@ interface components {
             net?: (bigint);
             /** @description The currency of amount and net, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
             currency?: string;
+            /** @description Accept a response that may lack the payments of the clusters in 'silent' and 'behind'. Without it, the request waits for them, and gets 503 at its deadline. */
+            allow_partial?: boolean;
             /** @description Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason. */
             declined?: boolean;
         };
@@ -3013,6 +3017,8 @@ interface components {
             interval?: "day" | "hour" | "15m";
             /** @description Add up only this owner's accounts. A token with an owner is always limited to that owner. */
             owner?: string;
+            /** @description Accept a response that may lack the payments of the clusters in 'silent' and 'behind'. Without it, the request waits for them, and gets 503 at its deadline. */
+            allow_partial?: boolean;
         };
         SearchTransfersParams: {
             /** @description Words that must all occur in the reference, the metadata values or the sender's id. It also matches an id or a key. */
@@ -3055,6 +3061,8 @@ interface components {
             net?: (bigint);
             /** @description The currency of amount and net, such as EUR. It is required unless account is a customer's account, or all accounts of the owner have the same currency. */
             currency?: string;
+            /** @description Accept a response that may lack the payments of the clusters in 'silent' and 'behind'. Without it, the request waits for them, and gets 503 at its deadline. */
+            allow_partial?: boolean;
             /** @description The id or key of a hold. Return only its captures. */
             hold?: string;
             /** @description The id or key of a payment. Return only its refunds. It cannot be combined with q, reference or hold. */
