@@ -25,8 +25,8 @@ import (
 // The outcome is NotFound if no shard had a record of the id when the call began. The transfer may
 // still arrive; use Cancel to prevent that.
 //
-// Errors: ErrClosed; ErrUnavailable if the outcome depends on a shard that did not answer. The record
-// then has what the other shards know, and that error in TransferRecord.Error.
+// Errors: ErrClosed; ErrUnavailable if the outcome or the text depends on a shard that did not answer.
+// The record then has what the other shards know, and that error in TransferRecord.Error.
 func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error) {
 	r, err := withCurrentTable(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
 	if err == nil && r.Error != nil {

@@ -139,7 +139,7 @@ func TestOnlyFlaggedTextNeedsItsCluster(t *testing.T) {
 
 		// A lookup has an error instead of the text.
 		r, err = c.GetTransfer(t.Context(), other)
-		require.NoError(t, err)
+		require.ErrorIs(t, err, ErrUnavailable)
 		require.NotNil(t, r.Error)
 		require.Empty(t, r.Text)
 
