@@ -101,6 +101,7 @@ func upgradeSteps(t *testing.T) func(step string) string {
 		{breaks.Read(t, "again"), " --batch ", " --again --batch "},
 		{breaks.Read(t, "refundable"), " --type liability", " --type liability --refundable true"},
 		{breaks.Read(t, "parts"), `{"amount"`, `{"company_parts":false,"amount"`},
+		{breaks.Read(t, "spawn"), "$ bench ", "$ bench --spawn "},
 	}
 	return func(step string) string {
 		for _, e := range edits {

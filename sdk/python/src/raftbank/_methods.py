@@ -2614,9 +2614,9 @@ class Methods(ABC):
             amounts: The amount to refund of each part, in the order of the payment's parts. A 0
                 leaves that part out.
             company_parts: If true, the parts between two company accounts are refunded too, which
-                requires the right accounts. With that right, all is refused as amount_ambiguous if
-                it would leave such a part, unless this is false. It is not needed with amounts, or
-                if the payment has no other parts.
+                requires the right accounts. With that right, a refund that would leave such a part
+                is refused as amount_ambiguous, unless this is false. It is not needed with amounts,
+                or if the payment has no other parts.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are

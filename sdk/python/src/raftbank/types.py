@@ -854,9 +854,9 @@ class RefundRequest(TypedDict):
     # part out.
     amounts: NotRequired[list[int]]
     # If true, the parts between two company accounts are refunded too, which requires the right
-    # accounts. With that right, all is refused as amount_ambiguous if it would leave such a
-    # part, unless this is false. It is not needed with amounts, or if the payment has no other
-    # parts.
+    # accounts. With that right, a refund that would leave such a part is refused as
+    # amount_ambiguous, unless this is false. It is not needed with amounts, or if the payment
+    # has no other parts.
     company_parts: NotRequired[bool]
     # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
     date: NotRequired[str]
