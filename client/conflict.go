@@ -118,5 +118,5 @@ func (r *refundCall) conflict(answers []wire.Result) error {
 		}
 	}
 	return refusedRefund(ReasonIDConflict,
-		fmt.Sprintf("this id belongs to %s; a retry must have the same amount, effective date and overdraw%s", holder, newIDAdvice))
+		fmt.Sprintf("this id belongs to %s; a retry must have the same amount, choice of company parts, effective date and overdraw%s", holder, newIDAdvice))
 }

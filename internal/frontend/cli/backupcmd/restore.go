@@ -485,7 +485,8 @@ func printSurvivors(a *app.App, left *restore.Survivors) {
 	case !left.Complete():
 		say("Anything that was stored only on the servers not included is lost.")
 	case left.Moved():
-		say("This data was moved before, and lacks any requests that the moved bank has taken. To resend those, restore with --hold-grace 24h.")
+		say("This data was moved before. Never run both new banks, because they would pay out the same money. " +
+			"To resend the requests that the moved bank has taken, restore with --hold-grace 24h.")
 	case loss != nil:
 		say("No server's directory is missing, but requests may be lost: %v.", loss)
 	case len(left.Hosts) > 0:

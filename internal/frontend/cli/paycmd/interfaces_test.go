@@ -52,10 +52,11 @@ var story = []struct{ request, outcome string }{
 	{"pay float @world shop:eur 1000", "@world shop:eur 1000"},
 	{"refund b3 b 500", "shop:eur ann:eur 500 + @fees shop:eur 50 = 500"},
 
-	// A part between company accounts needs a choice with all. An amount leaves it, and says so.
+	// A part between company accounts needs a choice. A refund that leaves it says so.
 	{"pay tax ann:eur @fees 100 + @fees @world 19", "ann:eur @fees 100 + @fees @world 19 = 100"},
 	{"refund tax1 tax all", "amount_ambiguous"},
-	{"refund tax1 tax 100", "@fees ann:eur 100 but not @fees @world 19"},
+	{"refund tax1 tax 100", "amount_ambiguous"},
+	{"refund tax1 tax 100 leaving the tax", "@fees ann:eur 100 but not @fees @world 19"},
 
 	// An ambiguous amount is refused, and its id stays unused.
 	{"pay c promo:eur shop:eur 500 + ann:eur shop:eur 9500", "promo:eur shop:eur 500 + ann:eur shop:eur 9500 = 10000"},
@@ -111,6 +112,7 @@ type storyRequest struct {
 	verb, id, of string
 	amounts      []string
 	parts        []storyPart
+	leavesTax    bool // company_parts is false
 }
 
 type storyPart struct {
@@ -192,9 +194,10 @@ func throughCommands(t *testing.T, c *clitest.Client) storySender {
 }
 
 func parseStory(text string) storyRequest {
+	text, leavesTax := strings.CutSuffix(text, " leaving the tax")
 	pieces := strings.Split(text, " + ")
 	words := strings.Fields(pieces[0])
-	q := storyRequest{verb: words[0], id: words[1]}
+	q := storyRequest{verb: words[0], id: words[1], leavesTax: leavesTax}
 	pieces[0] = strings.Join(words[2:], " ")
 	if q.verb != "pay" && q.verb != "hold" {
 		pieces = pieces[1:]
@@ -275,6 +278,9 @@ func sendToBank(t *testing.T, b *bank.Bank, q storyRequest) storyAnswer {
 		if len(o.Amounts) == 1 {
 			o.Amount, o.Amounts = o.Amounts[0], nil
 		}
+		if q.leavesTax {
+			o.CompanyParts = new(false)
+		}
 		answer, err = b.Refund(ctx, app.Operator, o)
 	}
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Reason != "" {
@@ -305,6 +311,9 @@ func sendOverHTTP(t *testing.T, api *httpapi.API, q storyRequest) storyAnswer {
 		body["amount"] = q.amounts[0]
 	} else if q.amounts != nil {
 		body["amounts"] = q.amounts
+	}
+	if q.leavesTax {
+		body["company_parts"] = false
 	}
 	text, _ := json.Marshal(body)
 	r, w := httptest.NewRequest("PUT", "http://localhost"+path, strings.NewReader(string(text))), httptest.NewRecorder()
@@ -339,6 +348,9 @@ func sendAsCommand(t *testing.T, c *clitest.Client, q storyRequest) storyAnswer 
 	command += " "
 	if q.verb == "pay" && euros {
 		command += "--currency EUR " // for the parts between company accounts
+	}
+	if q.leavesTax {
+		command += "--company-parts=false "
 	}
 	code, text := clitest.RunLine(t, c, fmt.Sprintf("%s%s --id %s -o json", command, strings.Join(parts, " + "), q.id))
 	a := decodeStory(t, []byte(text))

@@ -163,7 +163,7 @@ func (o *RefundOptions) companyAdvice(a *app.App, payment string, r *client.Resu
 	if o.Payer != "" {
 		words = append(words, "--from", cmdline.Word(o.Payer))
 	}
-	return "To pay back only this refund's share of them, run: " +
+	return "To pay back the share of them that is due, run: " +
 		a.Command("refund %s --id %s:company%s", strings.Join(words, " "), r.Transfer.ID, TermsWords(bank.Terms{EffectiveDate: o.Terms.EffectiveDate}))
 }
 

@@ -15,7 +15,7 @@ import (
 
 const (
 	foundingFlag = "allow-founding"
-	lostDataHint = "check --data-dir and its volume. If the data is lost, run: raftbank restore"
+	lostDataHint = "check --data-dir and its volume. If the data is lost, run: raftbank restore BACKUP"
 )
 
 // addFoundingFlag defines --allow-founding, and returns a function that reads it.
