@@ -102,7 +102,6 @@ func (s purgingSite) unpack(file []byte) (rows []byte) {
 	const blockBytes, checksumBytes = 4096, 4
 	for i := range s.historyBytes / blockBytes {
 		extent := binary.LittleEndian.Uint64(file[blockBytes+8*i:])
-		//lint:ignore SA1019 S2 is part of the stored format
 		block, err := s2.Decode(nil, file[extent>>16:][checksumBytes:extent&0xffff])
 		require.NoError(s.t, err)
 		rows = append(rows, block...)

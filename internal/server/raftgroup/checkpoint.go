@@ -14,6 +14,9 @@ import (
 // state to the other members: 2 s.
 const checkpointEveryTicks = 40
 
+// purgeSilentTicks is how long after its last report a member still counts as up for a purge.
+const purgeSilentTicks = 3 * checkpointEveryTicks
+
 // checkpoints tracks the members' durable checkpoints, as far as this replica has heard of them. An
 // entry that is in every member's checkpoint is no longer needed in any log.
 type checkpoints struct {
@@ -88,7 +91,8 @@ func (g *Group) PurgeLimit() uint64 {
 		if id == g.id {
 			continue
 		}
-		if g.checkpoints.reach[id] == 0 || !g.reportsCheckpoints(id) {
+		silent := g.now-g.checkpoints.heard[id] > purgeSilentTicks
+		if silent || g.checkpoints.reach[id] == 0 || !g.inCluster(ServerOf(id)) {
 			return 0
 		}
 		if g.IsLeader() {

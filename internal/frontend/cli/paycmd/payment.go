@@ -141,6 +141,7 @@ func printUnsent(a *app.App, v report.Transfer, r *client.Result, err error) err
 	case errors.Is(err, client.ErrPaymentAmbiguous):
 		e = e.Hint("add --from ACCOUNT")
 	case errors.Is(err, client.ErrAmountAmbiguous): // like the two errors above, it leaves the id unused
+		e = e.Hint("nothing was refunded, and you can use the same id again")
 	case e.Err.Code == client.CodeUnavailable:
 		v.Outcome = client.Unavailable
 	case r != nil && r.Outcome == client.Aborted:
