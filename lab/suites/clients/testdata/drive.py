@@ -86,6 +86,8 @@ def accounts() -> None:
     first = expect(m.AccountPage, list_accounts.sync(client=bank, prefix="py-", limit=1))
     second = expect(m.AccountPage, list_accounts.sync(client=bank, after=first.next_))
     assert [a.name for a in first.accounts + second.accounts] == [ANN, BOB]
+    named = expect(m.AccountPage, list_accounts.sync(client=bank, names=[BOB, ANN]))
+    assert [a.name for a in named.accounts] == [BOB, ANN]
     assert expect(m.Problem, get_account.sync("nobody", client=bank)).code == m.ProblemCode.ACCOUNT_NOT_FOUND
 
 

@@ -36,6 +36,8 @@ async function accounts() {
   const first = await ok(bank.GET("/v1/accounts", { params: { query: { prefix: "ts-", limit: 1 } } }));
   const second = await ok(bank.GET("/v1/accounts", { params: { query: { after: first.next } } }));
   assert.deepEqual([...first.accounts, ...second.accounts].map((a) => a.name), [ann, bob]);
+  const named = await ok(bank.GET("/v1/accounts", { params: { query: { names: [bob, ann] } } }));
+  assert.deepEqual(named.accounts.map((a) => a.name), [bob, ann]);
   await fails(bank.GET("/v1/accounts/{account}", byAccount("nobody")), "account_not_found");
 }
 
@@ -87,7 +89,7 @@ async function events(after: string, holdKey: string) {
   assert.equal(stream.match(/^data: /gm)?.length, 3);
   const seen = new Map<string, Schemas["Transfer"]>();
   while (seen.size < 201) { // the batch and the capture
-    const page = await ok(bank.GET("/v1/events/page", { params: { query: { after, types: ["committed"], limit: 50, wait: 30 } } }));
+    const page = await ok(bank.GET("/v1/events/page", { params: { query: { after, types: ["committed", "account_opened"], limit: 50, wait: 30 } } }));
     assert(page.events.length > 0 && page.events.length <= 50);
     for (const { transfer } of page.events) {
       if (transfer?.id.startsWith("ts-")) {
