@@ -59,7 +59,7 @@ func TestRestoredChild(t *testing.T) {
 	b.serving(b.All()...)
 	b.conserved()
 	b.must(b.Kill(slices.Concat(process.ServersOf(1), process.ServersOf(2), process.ServersOf(3))...)) // only children can answer
-	b.want(0, "events -o json --after "+early, `"amount":"13"`)
+	b.want(4, "events -o json --after "+early, `"amount":"13"`)
 	resume := decode[report.Events](t, b.want(3, "events -o json --after "+late)).Resume
-	b.want(0, "events -o json --after "+resume, `"amount":"13"`)
+	b.want(4, "events -o json --after "+resume, `"amount":"13"`)
 }
