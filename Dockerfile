@@ -8,7 +8,7 @@
 #   docker run --rm -it --network host raftbank demo
 # Run one server, from a directory with the files that "raftbank init --hosts" created (server N listens on port 9000 + N):
 #   docker run -d --restart always --network host --user "$(id -u)" -v "$PWD:/data" raftbank server 1 --config bank.toml --key-file bank.key
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 # Needed only if the context has no .git directory: --build-arg COMMIT="$(packaging/commit.sh)"
 ARG COMMIT
 WORKDIR /source

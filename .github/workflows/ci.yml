@@ -38,7 +38,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: golang:1.26-bookworm # .ci/run installs Debian's packages, Chromium among them
+      image: golang:1.27-bookworm # .ci/run installs Debian's packages, Chromium among them
       options: --init --shm-size 1g
     steps:
       - uses: actions/checkout@v5
@@ -76,7 +76,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go run ./cmd/raftbank demo
       - run: go test -short ./...
@@ -93,6 +93,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...

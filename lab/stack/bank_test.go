@@ -33,7 +33,6 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	defer memnet.AvoidRaceDetectorCrash()()
 	m.Run()
 }
 

@@ -2,9 +2,8 @@ package httpapi
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"io"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // batchDocument describes the JSON form of a batch. It is never decoded as a whole: eachListed

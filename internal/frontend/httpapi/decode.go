@@ -2,15 +2,14 @@ package httpapi
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
+	strict "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"reflect"
 	"strings"
 	"time"
-
-	strict "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"raftbank/client"
 	"raftbank/internal/bank"

@@ -2,13 +2,13 @@ package httpapi
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
+	strict "encoding/json/v2"
 	"errors"
 	"mime"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
-	strict "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"raftbank/client"
 )

@@ -34,7 +34,6 @@ type linked struct {
 
 // withLinked runs a test in a bubble, once both links are up.
 func withLinked(t *testing.T, test func(t *testing.T, n linked)) {
-	defer memnet.AvoidRaceDetectorCrash()()
 	synctest.Test(t, func(t *testing.T) {
 		n := linked{Network: memnet.New()}
 		t.Cleanup(func() {

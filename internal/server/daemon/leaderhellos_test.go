@@ -42,7 +42,6 @@ type surveyedBank struct {
 
 // withSurveyedBank runs a test in a bubble.
 func withSurveyedBank(t *testing.T, test func(t *testing.T, b *surveyedBank)) {
-	defer memnet.AvoidRaceDetectorCrash()()
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC))) // a bubble begins in 2000
 		b := &surveyedBank{t: t, network: memnet.New(), topology: shard.DefaultTopology()}

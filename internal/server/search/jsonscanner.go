@@ -2,9 +2,8 @@ package search
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"unicode/utf8"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // jsonScanner reads JSON objects of strings without allocating. Every replica parses every note,

@@ -25,7 +25,6 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/lab/fixtures/clitest"
-	"raftbank/lab/fixtures/memnet"
 )
 
 // followedBank has real ledgers in a synctest bubble. Its servers can be cut off from the commands
@@ -44,7 +43,6 @@ type followedBank struct {
 
 func withFollowedBank(t *testing.T, test func(*followedBank)) {
 	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(memnet.AvoidRaceDetectorCrash())
 		b := &followedBank{T: t, servers: clitest.NewMemServers(), conns: map[shard.ServerID][]net.Conn{}}
 		var err error
 		b.payer, err = app.Connect(clienthook.Hook{Topology: b.servers.Bank.Topology, Connect: b.servers.Dial}, client.Options{})
