@@ -14,7 +14,7 @@ import (
 
 // Adjustment asks to change the amount of a hold. Set exactly one of Increase and Decrease.
 type Adjustment struct {
-	ID   ID // the adjustment's own id, as in Transfer; if zero, the client generates one
+	ID   ID // the adjustment's own id, as in Transfer
 	Hold ID
 	From Account // the hold's payer, as in Capture
 	// Increase is set aside in full, or refused.
@@ -33,6 +33,9 @@ type Adjustment struct {
 // Errors: as those of Transfer; ErrHoldAmbiguous; ErrNoHold if the hold has ended, or was declined or
 // cancelled; ErrUnavailable with CauseHoldNotPlaced if it has not arrived: retry with the same id.
 func (c *Client) AdjustHold(ctx context.Context, q Adjustment) (res Result, err error) {
+	if err := q.Note.checkID(q.ID); err != nil {
+		return Result{err: err}, err
+	}
 	t, kind := Transfer{ID: q.ID, Amount: q.Increase, Force: q.Force, Note: q.Note}, ledger.KindIncrease
 	if q.Increase.IsZero() {
 		t.Amount, kind = q.Decrease, ledger.KindDecrease

@@ -9,8 +9,8 @@
 // Every transfer has an id, which is its idempotency key. The same id is never applied twice, and a
 // different payment under it is refused with [ErrIDConflict]. To ensure that, a payment with the
 // caller's own id waits while any cluster is down, unless Options.SkipIDCheck is set. The client
-// keeps no state on disk. To survive a restart of your program, store each transfer with its id
-// before the first call, and send it again with the same id afterwards.
+// keeps no state on disk. To survive a restart of your program, give each transfer its id with
+// [SetID], store it before the first call, and send it again with the same id afterwards.
 //
 // Every transfer ends in exactly one of four outcomes:
 //

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"time"
 
 	"raftbank/client"
 )
@@ -41,15 +42,21 @@ func ExampleClient_Transfer() {
 	}
 	defer bank.Close()
 
-	t := client.Transfer{ID: client.NewID(), From: 1, To: 2, Amount: client.Units(10)}
+	t := client.Transfer{From: 1, To: 2, Amount: client.Units(10)}
+	if err := client.SetID(&t, "order-7:1"); err != nil {
+		log.Fatal(err)
+	}
 	for range 2 {
 		_, err := bank.Transfer(ctx, t)
-		for errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, client.ErrUnavailable) {
+		for ctx.Err() == nil && (errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, client.ErrUnavailable)) {
+			time.Sleep(time.Second)
 			_, err = bank.Transfer(ctx, t)
 		}
 		fmt.Println("moved:", err == nil)
 	}
-	t.ID = client.NewID() // another attempt
+	if err := client.SetID(&t, "order-8:1"); err != nil { // another payment
+		log.Fatal(err)
+	}
 	_, err = bank.Transfer(ctx, t)
 	var refused *client.Error
 	if errors.Is(err, client.ErrInsufficientFunds) && errors.As(err, &refused) {

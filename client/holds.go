@@ -18,7 +18,7 @@ import (
 // can capture it until the hold expires or is released. A hold promises nothing about its payee: if
 // that account is closed or cannot be paid, the money is held, and only the capture is refused.
 type Hold struct {
-	ID       ID // the idempotency key; if zero, the client generates one
+	ID       ID // the idempotency key, as in Transfer
 	From, To Account
 	Amount   Amount
 	Currency Currency  // empty means the accounts' currency
@@ -45,6 +45,9 @@ type Hold struct {
 //
 // Errors: as those of Transfer.
 func (c *Client) PlaceHold(ctx context.Context, h Hold) (res Result, err error) {
+	if err := h.Note.checkID(h.ID); err != nil {
+		return Result{err: err}, err
+	}
 	err = c.placeHold(ctx, &h, &res)
 	return res, err
 }
@@ -128,7 +131,7 @@ type holdRef struct {
 
 // Capture is a request to pay from a hold.
 type Capture struct {
-	ID     ID // the capture's own id; if zero, the client generates one
+	ID     ID // the capture's own id, as in Transfer
 	Hold   ID
 	To     Account // the payee; zero means the hold's payee
 	Amount Amount
@@ -152,6 +155,9 @@ type Capture struct {
 //
 // Errors: as those of Transfer; ErrNoHold, ErrHoldExceeded, ErrHoldAmbiguous.
 func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err error) {
+	if err := q.Note.checkID(q.ID); err != nil {
+		return Result{err: err}, err
+	}
 	if q.Force || q.ReleaseRest {
 		err = q.sendForced(ctx, c, &res)
 		err = res.checkReference(err)

@@ -71,6 +71,9 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	for _, at := range places {
 		res := &results[at]
 		t := &res.Transfer
+		if res.err = t.Note.checkID(t.ID); res.err != nil {
+			continue
+		}
 		if t.All || c.needsLookup(ctx, t) || t.hasTerms() && !warm() { // it takes several requests, which must not delay the others
 			alone.Go(func() { *res, _ = c.Transfer(ctx, *t) }) // the result has the error
 			continue

@@ -16,7 +16,7 @@ import (
 // Amounts and All. docs/reference/refunds.md, "Refunds of several parts", explains how Amount and
 // Total are divided over the parts.
 type Refund struct {
-	ID      ID // the refund's own id; if zero, the client generates one
+	ID      ID // the refund's own id, as in Transfer
 	Payment ID
 	// Amount is what the payment's source gets back. A source is an owner whose accounts paid more
 	// than they received. Every part, such as a fee, is refunded in proportion.
@@ -74,6 +74,9 @@ var ErrNotPayee = refund.ErrNotPayee
 // Errors: as those of Transfer and Refunds; ErrRefundExceeded, with what is left in
 // Error.Available; ErrAmountAmbiguous; ErrNotPayee; ErrNeedsAccounts; the error of Allow.
 func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
+	if err := q.Note.checkID(q.ID); err != nil {
+		return Result{err: err}, err
+	}
 	start, drawn := time.Now(), q.ID.IsZero()
 	if drawn {
 		q.ID = NewID()

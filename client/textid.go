@@ -9,10 +9,53 @@ import (
 // MaxTextID is the maximum length of a text id.
 const MaxTextID = 64
 
-// TransferID converts a text id, such as order-4711:1, to an ID. A ULID or a UUID is used as it is.
-// Any other text of 1 to 64 letters, digits and . _ - : @ is hashed. The HTTP API and the command
-// line derive the same ID from the same text. A hash cannot be reversed, so put the text in Note.ID
-// if you want to read it back.
+// SetID gives a request a text id, such as order-4711:1, as the HTTP API does. It sets the request's
+// ID, which makes a retry safe, and its Note.ID, which shows the text in statements and events. A
+// ULID or a UUID is the ID itself, and leaves Note.ID empty.
+//
+// SetID returns a usage error for a text that TransferID does not accept.
+func SetID[R *Transfer | *Hold | *Capture | *Adjustment | *Refund](request R, text string) error {
+	switch r := any(request).(type) {
+	case *Transfer:
+		return setID(&r.ID, &r.Note, "transfer", text)
+	case *Hold:
+		return setID(&r.ID, &r.Note, "hold", text)
+	case *Capture:
+		return setID(&r.ID, &r.Note, "transfer", text)
+	case *Adjustment:
+		return setID(&r.ID, &r.Note, "transfer", text)
+	case *Refund:
+		return setID(&r.ID, &r.Note, "transfer", text)
+	}
+	panic("unreachable: type of a request")
+}
+
+func setID(id *ID, note *Note, kind, text string) error {
+	key, err := TextID(kind, "", text)
+	if err != nil {
+		return err
+	}
+	*id, note.ID = key, ""
+	if _, err := ParseID(text); err != nil {
+		note.ID = text
+	}
+	return nil
+}
+
+// checkID returns a usage error if a request has a text id in its note, but no ID. Its caller takes
+// the text for an idempotency key, but every retry would get a generated id and pay again.
+//
+// An ID that is not derived from the text is accepted. It makes a retry safe, and may have paid.
+func (n *Note) checkID(id ID) error {
+	if n.ID == "" || !id.IsZero() {
+		return nil
+	}
+	return badNote("the request has the Note.ID %.100q but no ID, so a retry would pay again; set both with client.SetID", n.ID)
+}
+
+// TransferID converts a text id, such as order-4711:1, to an ID, for example to look up or refund a
+// payment. A ULID or a UUID is used as it is. Any other text of 1 to 64 letters, digits and
+// . _ - : @ is hashed. SetID, the HTTP API and the command line derive the same ID from the same text.
 //
 // TransferID returns a usage error for any other text.
 func TransferID(text string) (ID, error) { return TextID("transfer", "", text) }

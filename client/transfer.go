@@ -27,6 +27,9 @@ import (
 // Errors: for a refusal, both ErrRefused and the error of its reason, such as ErrInsufficientFunds;
 // ErrReferenceDiffers, ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.
 func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err error) {
+	if err := t.Note.checkID(t.ID); err != nil {
+		return Result{Transfer: t, err: err}, err
+	}
 	if t.All {
 		err = c.transferAll(ctx, &t, &res)
 	} else {

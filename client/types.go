@@ -8,7 +8,7 @@ import (
 
 // Transfer is a request to move Amount minor units from From to To.
 type Transfer struct {
-	ID       ID // the idempotency key; if zero, the client generates one
+	ID       ID // the idempotency key; see SetID. If zero, every call generates a new one
 	From, To Account
 	Amount   Amount
 	Currency Currency // empty means the accounts' currency; set it if both are company accounts
@@ -43,7 +43,7 @@ type Transfer struct {
 // Note is optional text that is stored with a transfer or a hold. It never affects an outcome, and
 // can be erased later. Its JSON encoding may take at most 1,024 bytes.
 type Note struct {
-	ID        string            `json:"id,omitempty"`        // the text from which TransferID or TextID derived the id
+	ID        string            `json:"id,omitempty"`        // the request's text id; see SetID. Without an ID it is a usage error
 	Reference string            `json:"reference,omitempty"` // shown in statements; at most 140 characters
 	Date      string            `json:"date,omitempty"`      // the value date, in the form 2026-12-31
 	Metadata  map[string]string `json:"metadata,omitempty"`

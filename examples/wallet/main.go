@@ -97,10 +97,6 @@ func handler(bank *client.Client) http.Handler {
 		return s.pay(r, attempt, client.Transfer{From: s.ours, To: s.his, Amount: client.Units(price)}, "Refund")
 	})
 	serve("POST /{user}/rent", func(s *shop, _ http.ResponseWriter, r *http.Request) error {
-		id, err := client.ParseID(r.FormValue("id"))
-		if err != nil {
-			return err
-		}
 		drawn, err := time.Parse(time.RFC3339, r.FormValue("drawn")) // a retry must send the same expiry
 		if err != nil {
 			return err
@@ -109,7 +105,11 @@ func handler(bank *client.Client) http.Handler {
 		if age := time.Since(drawn); age < -time.Minute || age > day {
 			return fmt.Errorf("%w: this page has expired. Reload it and check whether the deposit is already held", client.ErrRefused)
 		}
-		_, err = s.bank.PlaceHold(r.Context(), client.Hold{ID: id, From: s.his, To: s.ours, Amount: client.Units(deposit), End: drawn.Add(8 * day)})
+		hold := client.Hold{From: s.his, To: s.ours, Amount: client.Units(deposit), End: drawn.Add(8 * day)}
+		if err := client.SetID(&hold, r.FormValue("id")); err != nil {
+			return err
+		}
+		_, err = s.bank.PlaceHold(r.Context(), hold)
 		return err
 	})
 	serve("POST /{user}/return", func(s *shop, _ http.ResponseWriter, r *http.Request) error { // captures the rent and releases the rest
@@ -121,9 +121,9 @@ func handler(bank *client.Client) http.Handler {
 		if err != nil {
 			return err
 		}
-		id, err := client.TransferID(attempt)
-		if err == nil {
-			_, err = s.bank.CaptureHold(r.Context(), client.Capture{ID: id, Hold: hold, Amount: client.Units(rent), Note: client.Note{Reference: "A bicycle"}})
+		capture := client.Capture{Hold: hold, Amount: client.Units(rent), Note: client.Note{Reference: "A bicycle"}}
+		if err = client.SetID(&capture, attempt); err == nil {
+			_, err = s.bank.CaptureHold(r.Context(), capture)
 		}
 		if err == nil {
 			_, err = s.bank.ReleaseHold(r.Context(), hold)
@@ -149,12 +149,12 @@ func (s *shop) attempt(r *http.Request, what string) (string, error) {
 }
 
 // pay sends a transfer with the given id and reference.
-func (s *shop) pay(r *http.Request, id string, t client.Transfer, reference string) (err error) {
-	if t.ID, err = client.TransferID(id); err != nil {
+func (s *shop) pay(r *http.Request, id string, t client.Transfer, reference string) error {
+	t.Note.Reference = reference
+	if err := client.SetID(&t, id); err != nil {
 		return err
 	}
-	t.Note.Reference = reference
-	_, err = s.bank.Transfer(r.Context(), t)
+	_, err := s.bank.Transfer(r.Context(), t)
 	return err
 }
 
