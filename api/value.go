@@ -128,6 +128,14 @@ func (a Amount) Sub(b Amount) (difference Amount, ok bool) {
 	return Amount(n), ok
 }
 
+// Int64 returns a as an int64. ok is false if it is too large.
+func (a Amount) Int64() (n int64, ok bool) {
+	if a.Hi != 0 || a.Lo > math.MaxInt64 {
+		return 0, false
+	}
+	return int64(a.Lo), true
+}
+
 // Big returns a as a big integer, for sums.
 func (a Amount) Big() *big.Int { return ledger.Amount(a).Big() }
 

@@ -1,6 +1,10 @@
 package client
 
-import "raftbank/api"
+import (
+	"fmt"
+
+	"raftbank/api"
+)
 
 // Values and errors. For the fields and methods of each, run: go doc raftbank/api.NAME
 type (
@@ -188,8 +192,17 @@ func ParseID(text string) (ID, error) { return api.ParseID(text) }
 // ParseAccount reads a decimal number.
 func ParseAccount(text string) (Account, error) { return api.ParseAccount(text) }
 
-// Units returns n minor units. For example, Units(1250) is 12.50 in a currency with cents.
+// Units returns n minor units. For example, Units(1250) is 12.50 in a currency with cents. For a
+// computed amount use CheckedUnits, because a conversion to uint64 makes a negative number huge.
 func Units(n uint64) Amount { return api.Units(n) }
+
+// CheckedUnits returns n minor units, or a usage error if n is negative. Amount.Int64 converts back.
+func CheckedUnits(n int64) (Amount, error) {
+	if n < 0 {
+		return Amount{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("invalid amount %d: must not be negative", n)}
+	}
+	return Units(uint64(n)), nil
+}
 
 // ParseAmount reads a decimal integer of minor units.
 func ParseAmount(text string) (Amount, error) { return api.ParseAmount(text) }
