@@ -58,10 +58,14 @@ func (e *Error) Naming(name string) string {
 }
 
 // Is reports whether target is an *Error with the same Code and, if target has a Reason, the same
-// Reason. errors.Is calls it.
+// Reason. An id conflict matches only a target with that Reason: the id may have paid, so the
+// caller must not treat it like other refusals. errors.Is calls this method.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	return ok && t.Code == e.Code && (t.Reason == "" || t.Reason == e.Reason)
+	if !ok || t.Code != e.Code {
+		return false
+	}
+	return t.Reason == e.Reason || t.Reason == "" && e.Reason != ReasonIDConflict
 }
 
 // Cause identifies why a request got no answer, more precisely than Error.Code does. Test it

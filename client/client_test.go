@@ -114,6 +114,11 @@ func TestSameIDIsAppliedOnce(t *testing.T) {
 		r, _ := c.Transfer(t.Context(), x)
 		require.Equal(t, Aborted, r.Outcome)
 		require.Equal(t, ReasonIDConflict, r.Reason)
+
+		// A caller that answers ErrRefused with a new id would pay again.
+		require.ErrorIs(t, r.Err(), ErrIDConflict)
+		require.NotErrorIs(t, r.Err(), ErrRefused)
+		apiError(t, r.Err(), CodeRefused)
 	})
 }
 

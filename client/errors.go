@@ -31,14 +31,18 @@ var (
 	// ErrUnauthorised means that the token is missing, is not accepted, or lacks a right.
 	ErrUnauthorised error = &Error{Code: CodeUnauthorised, Message: "not authorised"}
 
-	// ErrRefused matches every refusal, whatever its reason. The request never commits, so another
+	// ErrIDConflict means that a different request has the id, and may have paid. If this call was a
+	// retry, repeat the first request exactly: a new id could pay again. It does not match ErrRefused,
+	// although it has CodeRefused and the outcome Aborted.
+	ErrIDConflict error = refusedFor(ReasonIDConflict)
+
+	// ErrRefused matches every other refusal, whatever its reason. The request never commits, so another
 	// attempt needs a new id. Make none after ErrCancelled, because it would undo the cancellation.
 	// Each of the following errors matches one Reason.
 	ErrRefused           error = conn.ErrRefused
 	ErrInsufficientFunds error = refusedFor(ReasonInsufficientFunds)
 	ErrNoAccount         error = refusedFor(ReasonNoAccount)
 	ErrAccountClosed     error = refusedFor(ReasonAccountClosed)
-	ErrIDConflict        error = refusedFor(ReasonIDConflict)
 	ErrCancelled         error = refusedFor(ReasonCancelled)
 	ErrTimedOut          error = refusedFor(ReasonTimedOut)
 	ErrNoHold            error = refusedFor(ReasonNoHold)

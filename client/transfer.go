@@ -25,7 +25,7 @@ import (
 // A transfer with the caller's own id needs every cluster; see Options.SkipIDCheck.
 //
 // Errors: for a refusal, both ErrRefused and the error of its reason, such as ErrInsufficientFunds;
-// ErrReferenceDiffers, ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.
+// ErrIDConflict, ErrReferenceDiffers, ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.
 func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err error) {
 	if err := t.Note.checkID(t.ID); err != nil {
 		return Result{Transfer: t, err: err}, err

@@ -61,6 +61,8 @@ func handler(bank *client.Client) http.Handler {
 				err = do(s, w, r)
 			}
 			switch {
+			case errors.Is(err, client.ErrIDConflict): // the other request may have paid
+				http.Error(w, "This form was already used. Check your statement before you pay again.", http.StatusConflict)
 			case errors.Is(err, client.ErrRefused):
 				http.Error(w, "Nothing was paid: "+err.Error(), http.StatusConflict)
 			case err != nil: // the outcome is unknown; resubmitting the form retries with the same id

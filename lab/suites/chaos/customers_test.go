@@ -104,7 +104,8 @@ func (c *customer) live() {
 
 // tolerate notes an error that faults do not explain.
 func (c *customer) tolerate(what string, err error) {
-	if !errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrUnknownOutcome) && !errors.Is(err, client.ErrRefused) {
+	if !errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrUnknownOutcome) &&
+		!errors.Is(err, client.ErrRefused) && !errors.Is(err, client.ErrIDConflict) {
 		c.r.fail("%s: %s: %v", c.name, what, err)
 	}
 }

@@ -125,7 +125,7 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 		}
 		return err
 	}
-	if errors.Is(err, client.ErrRefused) {
+	if errors.Is(err, client.ErrRefused) || errors.Is(err, client.ErrIDConflict) {
 		tellRetry(ctx, a, c, key)
 	}
 	v.RefundOf = q.Payment
