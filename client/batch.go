@@ -57,8 +57,10 @@ type batch struct {
 // If ctx ends, the unfinished transfers get the outcome Unknown, or Unavailable if they were
 // definitely not applied.
 //
-// Errors: that of the first transfer that did not commit; Result.Err returns the error of each.
-// With ErrClosed there may be no results.
+// Errors: that of one transfer that did not commit; Result.Err returns the error of each.
+// ErrUnknownOutcome outranks ErrUnavailable, and after either you can send the same batch again, if
+// its transfers have ids. Any other error outranks ErrRefused, which therefore means that each
+// transfer is committed or refused. With ErrClosed there may be no results.
 func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, error) {
 	if slices.ContainsFunc(ts, func(t Transfer) bool { return !t.plain() }) {
 		return c.transferMixed(ctx, ts)
@@ -76,12 +78,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	b.recogniseRetry(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.completeRefusals(ctx)
 	b.checkTexts(ctx)
-	for i := range b.results {
-		if b.results[i].Outcome != Committed {
-			return results, b.failed(i, b.results[i])
-		}
-	}
-	return results, nil
+	return results, batchError(results)
 }
 
 // TransferMany is a cheaper TransferBatch for callers that need results only for the transfers that
@@ -115,7 +112,13 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 		return b.tally, nil
 	}
 	slices.SortFunc(b.tally.Others, func(a, b Other) int { return a.Index - b.Index })
-	return b.tally, b.failed(b.tally.Others[0].Index, &b.tally.Others[0].Result)
+	worst := &b.tally.Others[0]
+	for i := range b.tally.Others {
+		if o := &b.tally.Others[i]; o.Result.severity() > worst.Result.severity() {
+			worst = o
+		}
+	}
+	return b.tally, worst.Result.errInBatch(worst.Index, len(ts))
 }
 
 func tallyOf(results []Result) (t Tally) {
@@ -166,9 +169,48 @@ func (c *Client) newBatch(ctx context.Context, ts []Transfer) *batch {
 	return b
 }
 
-// failed returns the batch's error, given its first transfer that did not commit.
-func (b *batch) failed(at int, r *Result) error {
-	return fmt.Errorf("transfer %d of %d: %w", at+1, len(b.ended), r.Err())
+// severity ranks the results of a batch, whose error is that of the first result with the highest
+// rank. That error must not suggest a new id while any transfer has to be retried with its own.
+type severity int
+
+const (
+	severityCommitted severity = iota
+	severityRefused
+	severityOther // such as an invalid transfer, an id conflict or a missing right
+	severityUnavailable
+	severityUnknown
+)
+
+func (r *Result) severity() severity {
+	switch {
+	case r.Outcome == Committed:
+		return severityCommitted
+	case r.Outcome == Aborted && r.Reason != ReasonIDConflict:
+		return severityRefused
+	case r.Outcome == Unavailable && !r.Unfit():
+		return severityUnavailable
+	case r.Outcome == Unknown:
+		return severityUnknown
+	}
+	return severityOther
+}
+
+// batchError returns the error of a batch with these results, or nil if all have committed.
+func batchError(results []Result) error {
+	worst, rank := 0, severityCommitted
+	for i := range results {
+		if s := results[i].severity(); s > rank {
+			worst, rank = i, s
+		}
+	}
+	if rank == severityCommitted {
+		return nil
+	}
+	return results[worst].errInBatch(worst, len(results))
+}
+
+func (r *Result) errInBatch(at, total int) error {
+	return fmt.Errorf("transfer %d of %d: %w", at+1, total, r.Err())
 }
 
 func (b *batch) do(ctx context.Context) error {

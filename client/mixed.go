@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -52,12 +51,7 @@ func (c *Client) transferMixed(ctx context.Context, ts []Transfer) ([]Result, er
 		}
 	}
 	wg.Wait()
-	for i := range results {
-		if err := results[i].Err(); err != nil {
-			return results, fmt.Errorf("transfer %d of %d: %w", i+1, len(ts), err)
-		}
-	}
-	return results, nil
+	return results, batchError(results)
 }
 
 // transferChunk sends the transfers of the results at the given indexes, and completes those
