@@ -65,10 +65,7 @@ func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err
 		case infos[0].Metadata == nil: // an earlier call may have failed halfway
 			return false, c.eraseInheritedMetadata(ctx, a, infos[0].Version)
 		}
-		v := Settings{Version: infos[0].Version, State: infos[0].State, Metadata: &Metadata{}}
-		if v.CreditLine, err = ParseAmount(infos[0].CreditLine); err == nil {
-			err = c.ChangeAccount(ctx, a, v)
-		}
+		err = c.ChangeAccount(ctx, a, Settings{Version: infos[0].Version, State: infos[0].State, Metadata: &Metadata{}})
 		if !errors.Is(err, ErrOtherSettings) {
 			break
 		}
@@ -125,7 +122,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]s
 	home, known := c.routes.Shard(shard.Account(a))
 	switch before, err := strconv.ParseUint(q.After, 10, 32); {
 	case a.OfBank():
-		return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a company account and has no settings", c.NameOf(ctx, a))}
+		return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a company account and has no settings", c.displayName(ctx, a))}
 	case !known:
 		return nil, c.noAccount(a)
 	case q.After != "" && (err != nil || before == 0):

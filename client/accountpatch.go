@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 )
 
@@ -60,26 +59,20 @@ func (p *AccountPatch) setsMetadata() bool {
 }
 
 func (p *AccountPatch) applyOnce(ctx context.Context, c AccountChanger, a Account) error {
-	refused := func(why Reason, text string) error {
-		return &Error{Code: CodeRefused, Phase: "change", Reason: why, Account: a, Message: accountText(a.String()) + text}
-	}
 	infos, err := c.Describe(ctx, a)
 	if len(infos) == 0 {
-		return cmp.Or(err, refused(ReasonNoAccount, " does not exist"))
+		return cmp.Or[error](err, &Error{Code: CodeRefused, Phase: "change", Reason: ReasonNoAccount, Account: a, Message: accountText(a.String()) + " does not exist"})
 	}
 	now := &infos[0]
 	line, err := ParseAmount(now.CreditLine)
 	if err != nil {
 		return err
 	}
-	v := Settings{Version: *cmp.Or(p.Version, &now.Version), CreditLine: *cmp.Or(p.CreditLine, &line), State: *cmp.Or(p.State, &now.State)}
+	v := Settings{Version: *cmp.Or(p.Version, &now.Version), CreditLine: cmp.Or(p.CreditLine, &line), State: *cmp.Or(p.State, &now.State)}
 	v.MaxBalance, v.RemoveMaxBalance = p.MaxBalance, p.RemoveMaxBalance
-	// A request for an older version may be a retry, which ChangeAccount recognizes. A request for
-	// a version that does not exist yet must be refused here: the account could reach that version
-	// before the change arrives, and would then be overwritten with the outdated settings read
-	// above.
+	// A request for an older version may be a retry, which ChangeAccount recognizes.
 	if v.Version > now.Version {
-		return refused(ReasonOtherSettings, fmt.Sprintf(" is not at version %d. Read it again and retry", v.Version))
+		return futureVersion(a, v.Version)
 	}
 	if p.setsMetadata() {
 		merged := Metadata{}

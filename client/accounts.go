@@ -183,9 +183,9 @@ type Settings struct {
 	// Version is the account's current version, from AccountInfo.Version. The change is refused if
 	// the account has been changed since.
 	Version uint32
-	// CreditLine may be lowered below the amount in use. The account then cannot pay until its
-	// balance has recovered.
-	CreditLine Amount
+	// CreditLine replaces the credit line. If it is nil, the credit line is kept. It may be lowered
+	// below the amount in use; the account then cannot pay until its balance has recovered.
+	CreditLine *Amount
 	State      AccountState
 	// Metadata replaces all of the account's metadata, and permanently erases the previous
 	// metadata. If it is nil, the metadata is kept. A split leaves copies of the metadata on other
@@ -225,12 +225,18 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 		return err
 	}
 	settings := ledger.Settings{
-		Account: shard.Account(a), Version: v.Version, CreditLine: ledger.Amount(v.CreditLine), State: state,
+		Account: shard.Account(a), Version: v.Version, State: state,
 		SetsMetadata: v.Metadata != nil, Metadata: metadata,
 	}
 	if err := v.setCap(&settings); err != nil {
 		return err
 	}
+	if v.CreditLine == nil {
+		if v.CreditLine, err = c.creditLineToKeep(ctx, a, v.Version); err != nil {
+			return err
+		}
+	}
+	settings.CreditLine = ledger.Amount(*v.CreditLine)
 	change, err := settingsChange(ctx, c, &v, &settings)
 	if err != nil {
 		return err
@@ -254,6 +260,27 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	}
 	stale := conn.RefusedChange(res, "%s is not at version %d: it may have been changed concurrently. Read it again and retry", accountText(a.String()), v.Version)
 	return overtakenIf(v.mayHaveApplied(ctx, c, a), stale)
+}
+
+// creditLineToKeep reads the credit line for a change that leaves it out. The ledger applies the
+// change only at the given version, so it cannot undo a later change of the credit line.
+func (c *Client) creditLineToKeep(ctx context.Context, a Account, version uint32) (*Amount, error) {
+	now, err := c.SettledBalance(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	if version > now.Version {
+		return nil, futureVersion(a, version)
+	}
+	return &now.CreditLine, nil
+}
+
+// futureVersion refuses a change that repeats settings which were read at an earlier version than
+// its own. The account could reach that version before the change arrives, and would then be
+// overwritten with outdated settings.
+func futureVersion(a Account, version uint32) error {
+	return &Error{Code: CodeRefused, Phase: "change", Reason: ReasonOtherSettings, Account: a,
+		Message: fmt.Sprintf("%s is not at version %d. Read it again and retry", accountText(a.String()), version)}
 }
 
 // askAccounts queries a cluster's leader for accounts, and caches their names and currencies.
@@ -309,17 +336,31 @@ func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, acco
 	return out, nil
 }
 
-// NameOf returns an account's name for display. It returns the number if the account has no name or
-// the lookup fails. Names are cached, so it queries the bank at most once.
-func (c *Client) NameOf(ctx context.Context, a Account) string {
-	if shard.Account(a).Series() == 0 {
-		return cmp.Or(c.Books().nameOf(ctx, a), a.String())
+// NameOf returns an account's name, or the number of a founding account, which has none. Names are
+// cached, so it queries the bank at most once.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
+func (c *Client) NameOf(ctx context.Context, a Account) (string, error) {
+	switch {
+	case a.OfBank():
+		return c.Books().findName(ctx, a)
+	case a.Opened():
+		info, err := c.infoOf(ctx, a)
+		return info.Name, err
 	}
-	info, err := c.infoOf(ctx, a)
-	if errors.Is(err, ErrUnavailable) {
+	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
+		return "", c.noAccount(a)
+	}
+	return a.String(), nil
+}
+
+// displayName is NameOf for messages. It returns the number if the lookup fails.
+func (c *Client) displayName(ctx context.Context, a Account) string {
+	name, err := c.NameOf(ctx, a)
+	if a.Opened() && errors.Is(err, ErrUnavailable) {
 		c.noteMissingName(ctx, a)
 	}
-	return cmp.Or(info.Name, a.String())
+	return cmp.Or(name, a.String())
 }
 
 // infoOf returns the name and currency of an account, which never change. It queries the bank only
@@ -357,7 +398,8 @@ const (
 	Exchange = Account(shard.Exchange) // the counterparty of currency exchanges
 )
 
-// Names is NameOf for several accounts. It looks up the names that are not cached in batches, by
+// Names returns the names of several accounts, for display only: unlike NameOf, it returns an
+// account's number if the lookup fails. It looks up the names that are not cached in batches, by
 // cluster.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {
 	names, err := c.requireNames(ctx, accounts)

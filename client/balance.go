@@ -132,7 +132,7 @@ func (c *Client) leaderBalance(ctx context.Context, a Account, read balanceReade
 	case err == nil && !b.Exists:
 		return b, c.noAccount(a)
 	case err == nil && shard.Account(a).Series() != 0:
-		b.Name = c.NameOf(ctx, a)
+		b.Name = c.displayName(ctx, a)
 	}
 	return b, err
 }

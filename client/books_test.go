@@ -67,7 +67,7 @@ func TestCompanyAccountsOpenOnceOnEveryCluster(t *testing.T) {
 		other := n.open(t, Options{})
 		defer other.Close()
 		for i, payer := range []Account{1, 11, 2} {
-			require.Equal(t, names[i], other.NameOf(ctx, opened[i].Account))
+			require.Equal(t, names[i], must(other.NameOf(ctx, opened[i].Account)))
 			ok[Result](t)(other.Transfer(ctx, Transfer{From: payer, To: ok[Account](t)(other.Find(ctx, names[i])), Amount: Units(1)}))
 		}
 

@@ -109,8 +109,8 @@ func (m *booksModel) pay(n int) {
 		}
 		for i := 0; err == nil && i < len(parts); i++ {
 			amount, _ := strconv.ParseInt(parts[i].Amount.String(), 10, 64)
-			p := modelPosting{res.Transfer.ID.String(), m.c.NameOf(ctx, parts[i].From), cmp.Or(x.EffectiveDate, m.now.In(m.zone).Format(time.DateOnly)), m.now, amount}
-			m.postings = append(m.postings, p, modelPosting{p.key, m.c.NameOf(ctx, parts[i].To), p.date, p.at, -amount})
+			p := modelPosting{res.Transfer.ID.String(), must(m.c.NameOf(ctx, parts[i].From)), cmp.Or(x.EffectiveDate, m.now.In(m.zone).Format(time.DateOnly)), m.now, amount}
+			m.postings = append(m.postings, p, modelPosting{p.key, must(m.c.NameOf(ctx, parts[i].To)), p.date, p.at, -amount})
 		}
 	}
 }

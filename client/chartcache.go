@@ -194,16 +194,25 @@ func noCompanyAccount(name string, c *ledger.Chart) error {
 
 // nameOf returns the name of a company account, or "" if it has none or no cluster answers.
 func (b Books) nameOf(ctx context.Context, a Account) string {
+	if !a.OfBank() {
+		return ""
+	}
+	name, _ := b.findName(ctx, a)
+	return name
+}
+
+// findName returns the name of a company account. Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
+func (b Books) findName(ctx context.Context, a Account) (string, error) {
 	number := shard.Account(a)
-	if name := b.c.topology.NameOf(number); name != "" || !number.OfBank() {
-		return name
+	if name := b.c.topology.NameOf(number); name != "" {
+		return name, nil
 	}
 	c, err := b.cached(ctx, func(c *ledger.Chart) bool { return c.Account(number) != nil })
 	if err != nil {
 		c, _ = b.c.chart.fresh(b.c.view.Bank()) // an older name is good enough for display
 	}
 	if c.Chart == nil || c.Chart.Account(number) == nil {
-		return ""
+		return "", cmp.Or[error](err, b.c.noAccount(a))
 	}
-	return c.Chart.Account(number).Name
+	return c.Chart.Account(number).Name, nil
 }

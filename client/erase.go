@@ -61,7 +61,7 @@ type Erased struct {
 func (c *Client) Erase(ctx context.Context, q Erasure) (done Erased, err error) {
 	accounts := q.accounts()
 	if i := slices.IndexFunc(accounts, Account.OfBank); i >= 0 {
-		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.NameOf(ctx, accounts[i]) + " is a company account: erase its transfers by id"}
+		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.displayName(ctx, accounts[i]) + " is a company account: erase its transfers by id"}
 	}
 	var failed error // does not keep the rest from being erased
 	if len(accounts) > 0 {

@@ -101,7 +101,10 @@ func TestFirstCallAfterSplit(t *testing.T) {
 		}},
 		{"find", name, func(ctx context.Context, c *Client) (any, error) {
 			a, err := c.Find(ctx, name)
-			return c.NameOf(ctx, a), err
+			if err != nil {
+				return nil, err
+			}
+			return c.NameOf(ctx, a)
 		}},
 		{"change", "frozen", func(ctx context.Context, c *Client) (any, error) {
 			err := c.ChangeAccount(ctx, 9, Settings{State: AccountFrozen})

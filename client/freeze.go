@@ -19,7 +19,8 @@ func (v Settings) OnlyFreezes(now AccountInfo) bool {
 	if !knowsOld || !knowsNew || !ledger.Freezes(old, state) {
 		return false
 	}
-	return v.CreditLine.String() == now.CreditLine && v == Settings{Version: v.Version, CreditLine: v.CreditLine, State: v.State}
+	keepsLine := v.CreditLine == nil || v.CreditLine.String() == now.CreditLine
+	return keepsLine && v == Settings{Version: v.Version, CreditLine: v.CreditLine, State: v.State}
 }
 
 // settingsChange returns the ledger change that applies the settings, in a form that the client's

@@ -147,7 +147,7 @@ func (b Books) merged(ctx context.Context, a Account, o HistoryOptions) (History
 func (b Books) mergedStart(ctx context.Context, a Account, o *HistoryOptions) (at mergedCursor, err error) {
 	if o.Stale || o.Server != 0 {
 		return at, badBooks("the statement of %s for the whole bank needs the leaders of all clusters; to read from a replica, choose a cluster from 1 to %d",
-			b.c.NameOf(ctx, a), len(b.c.topology.Clusters))
+			b.c.displayName(ctx, a), len(b.c.topology.Clusters))
 	}
 	if o.Cursor != "" {
 		if err := openCursor(mergedPrefix, o.Cursor, &at); err != nil || at.Account != a || o.Currency != "" && o.Currency != at.Currency {

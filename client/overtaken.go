@@ -33,7 +33,7 @@ func overtakenIf(mayBeApplied bool, e *Error) *Error {
 
 // mayHaveApplied is for settings that were refused because v.Version is outdated. It reports
 // whether an earlier copy of the request may have created version v.Version+1. It returns true if
-// the history cannot be read.
+// the history cannot be read. v.CreditLine must be set.
 func (v *Settings) mayHaveApplied(ctx context.Context, c *Client, a Account) bool {
 	now, err := c.SettledBalance(ctx, a)
 	if err != nil {
@@ -52,8 +52,8 @@ func (v *Settings) mayHaveApplied(ctx context.Context, c *Client, a Account) boo
 	if v.State != now.State || v.State == next.State {
 		p.State = &v.State
 	}
-	if v.CreditLine != now.CreditLine || v.CreditLine == next.CreditLine {
-		p.CreditLine = &v.CreditLine
+	if *v.CreditLine != now.CreditLine || *v.CreditLine == next.CreditLine {
+		p.CreditLine = v.CreditLine
 	}
 	return p.mayHaveMade(*next)
 }

@@ -38,7 +38,7 @@ func TestAccountsAtAPastTime(t *testing.T) {
 
 		// These changes come after the time of the queries.
 		mustTransfer(t, c, uint64(second), uint64(first), 1)
-		set(first, Settings{CreditLine: Units(90), State: AccountFrozen})
+		set(first, Settings{CreditLine: new(Units(90)), State: AccountFrozen})
 		late := open("shop:3")
 
 		// Each line has the name, balance, available funds, credit line and state at that time.

@@ -43,7 +43,7 @@ func newRankedBank(t *testing.T, empty int) *indexedBank {
 			must(b.c.Transfer(t.Context(), payment))
 		}
 		if name == "user-3" || name == "user-9" {
-			require.NoError(t, b.c.ChangeAccount(t.Context(), account, Settings{Version: 1, CreditLine: amount, State: AccountFrozen}))
+			require.NoError(t, b.c.ChangeAccount(t.Context(), account, Settings{Version: 1, CreditLine: &amount, State: AccountFrozen}))
 		}
 	}
 	var openings []Opening

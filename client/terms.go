@@ -168,7 +168,7 @@ func (b Books) mayRefundFrom(ctx context.Context, from Account) error {
 		need = "the right refund"
 	}
 	return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but a refund from %s requires %s",
-		conn.NotAuthorised, claims().Name, claims().Rights, b.c.NameOf(ctx, from), need), "route")
+		conn.NotAuthorised, claims().Name, claims().Rights, b.c.displayName(ctx, from), need), "route")
 }
 
 // WhyNotRefundable says, for messages, which company accounts are never Refundable. Others can be set

@@ -398,7 +398,7 @@ func (w *twins) changeAccount() {
 		if erase {
 			return must(c.EraseMetadata(ctx, a))
 		}
-		v := Settings{Version: must(c.Describe(ctx, a))[0].Version, State: AccountOpen, CreditLine: Units(uint64(1_000_000 + len(w.ids))), Metadata: &Metadata{"k": wordOf(id)}}
+		v := Settings{Version: must(c.Describe(ctx, a))[0].Version, State: AccountOpen, CreditLine: new(Units(uint64(1_000_000 + len(w.ids)))), Metadata: &Metadata{"k": wordOf(id)}}
 		return must(0, c.ChangeAccount(ctx, a, v))
 	})
 	if old := w.metadata[a]; old != "" {

@@ -317,7 +317,7 @@ func (m *Import) setCreditLine(ctx context.Context, l *ImportLine) error {
 	if err != nil || now.CreditLine == l.Opening.CreditLine {
 		return err
 	}
-	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: l.Opening.CreditLine, State: now.State})
+	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: &l.Opening.CreditLine, State: now.State})
 }
 
 // setMaxBalance gives an account the maximum balance that it was not opened with, unless it has it.

@@ -34,7 +34,7 @@ func (m *Import) setState(ctx context.Context, l *ImportLine) error {
 	if state == now.State {
 		return nil
 	}
-	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: now.CreditLine, State: state})
+	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: &now.CreditLine, State: state})
 }
 
 // StateConflict is a line whose account would not get the line's state.

@@ -63,7 +63,7 @@ func TestReusedIDs(t *testing.T) {
 			servers := [2]*API{newAPI(c), newAPI(clientOf(t, bank))}
 			for _, pair := range reusePairs {
 				payer, _ := client.ParseAccount(pair[0])
-				if err := c.ChangeAccount(t.Context(), payer, client.Settings{CreditLine: client.Units(1 << 60), State: client.AccountOpen}); err != nil {
+				if err := c.ChangeAccount(t.Context(), payer, client.Settings{CreditLine: new(client.Units(1 << 60)), State: client.AccountOpen}); err != nil {
 					t.Fatal(err)
 				}
 			}

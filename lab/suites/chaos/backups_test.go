@@ -172,7 +172,7 @@ func TestBooksAreComparedBothWays(t *testing.T) {
 func (r *run) sendAgain(to *client.Client, b takenBackup, accounts []client.Account) {
 	ctx := context.Background()
 	recorder.Parallel(len(accounts), func(i int) {
-		r.check("credit", to.ChangeAccount(ctx, accounts[i], client.Settings{State: client.AccountOpen, CreditLine: client.Units(1 << 60)}))
+		r.check("credit", to.ChangeAccount(ctx, accounts[i], client.Settings{State: client.AccountOpen, CreditLine: new(client.Units(1 << 60))}))
 	})
 	var wait sync.WaitGroup
 	for c, since := range b.since {

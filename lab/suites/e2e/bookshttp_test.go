@@ -93,7 +93,7 @@ func (b *rightsBank) overHTTP() {
 // bodyOf returns the JSON of a payment.
 func (b *rightsBank) bodyOf(p client.Transfer) string {
 	var parts []map[string]string
-	name := func(a client.Account) string { return b.accounts.NameOf(b.t.Context(), a) }
+	name := func(a client.Account) string { return b.accounts.Names(b.t.Context(), a)[a] }
 	for _, part := range append([]client.Part{{From: p.From, To: p.To, Amount: p.Amount}}, p.And...) {
 		parts = append(parts, map[string]string{"from": name(part.From), "to": name(part.To), "amount": part.Amount.String()})
 	}

@@ -214,7 +214,7 @@ func TestAvailableAtAnEarlierMoment(t *testing.T) {
 	b.command(nil, "transfer @world shop:eur 1", 0)
 	var moments []time.Time
 	for version, line := range []uint64{500, 70, 0, 9} {
-		must(t, b.ChangeAccount(ctx, a, client.Settings{Version: uint32(version), CreditLine: client.Units(line), State: client.AccountOpen}))
+		must(t, b.ChangeAccount(ctx, a, client.Settings{Version: uint32(version), CreditLine: new(client.Units(line)), State: client.AccountOpen}))
 		rows, err := b.Datastore(ctx, b.serverOf(a), client.DatastoreQuery{Account: a.String(), Limit: 1})
 		must(t, err)
 		moments = append(moments, time.Unix(0, rows.Servers[0].Entries[0].TimeNs))
