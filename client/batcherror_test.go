@@ -15,13 +15,8 @@ func TestBatchReportsItsMostSevereError(t *testing.T) {
 	for name, note := range map[string]Note{"plain": {}, "with text": {Reference: "rent"}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				// Cluster 2 swallows requests, and cluster 3 is down.
 				n := newNetwork()
 				n.bank = sessiontest.New(topologyOfClusters(3))
-				for s := range shard.ServerID(3) {
-					n.mute[4+s] = true
-					n.down[7+s] = true
-				}
 				c := n.open(t, Options{SkipIDCheck: true})
 				defer c.Close()
 				ctx := t.Context()
@@ -32,22 +27,26 @@ func TestBatchReportsItsMostSevereError(t *testing.T) {
 				must(c.Transfer(ctx, paid))
 				conflict := paid
 				conflict.Amount = Units(2)
-
-				for _, test := range []struct {
-					batch []Transfer
-					want  error
-					place string
-				}{
-					{[]Transfer{refused, unavailable, unknown, conflict}, ErrUnknownOutcome, "transfer 3 of 4"},
-					{[]Transfer{refused, conflict, unavailable}, ErrUnavailable, "transfer 3 of 3"},
-					{[]Transfer{refused, conflict}, ErrIDConflict, "transfer 2 of 2"},
-					{[]Transfer{paid, refused, line(3, 99)}, ErrRefused, "transfer 2 of 3"},
-				} {
-					for _, err := range []error{second(c.TransferBatch(ctx, test.batch)), second(c.TransferMany(ctx, test.batch))} {
-						require.ErrorIs(t, err, test.want)
-						require.ErrorContains(t, err, test.place)
+				wantBatchError := func(want error, place string, batch ...Transfer) {
+					t.Helper()
+					for _, err := range []error{second(c.TransferBatch(ctx, batch)), second(c.TransferMany(ctx, batch))} {
+						require.ErrorIs(t, err, want)
+						require.ErrorContains(t, err, place)
 					}
 				}
+				wantBatchError(ErrRefused, "transfer 2 of 3", paid, refused, line(3, 99))
+				wantBatchError(ErrIDConflict, "transfer 2 of 2", refused, conflict)
+
+				// Cluster 2 swallows requests, and cluster 3 is down.
+				n.set(func() {
+					for s := range shard.ServerID(3) {
+						n.mute[4+s] = true
+						n.down[7+s] = true
+					}
+				})
+				synctest.Wait() // until the client has noticed the closed connections
+				wantBatchError(ErrUnavailable, "transfer 2 of 2", refused, unavailable)
+				wantBatchError(ErrUnknownOutcome, "transfer 3 of 4", refused, unavailable, unknown, paid)
 			})
 		})
 	}

@@ -32,7 +32,7 @@ func TestAccountsAtAPastTime(t *testing.T) {
 			require.NoError(t, c.ChangeAccount(t.Context(), a, s))
 		}
 		first, second, third := open("shop:1"), open("shop:2"), open("shop:4")
-		set(third, Settings{State: AccountFrozen})
+		set(third, Settings{CreditLine: new(Units(0)), State: AccountFrozen})
 		mustTransfer(t, c, uint64(first), uint64(second), 3)
 		at := lastTime(t, c, first)
 

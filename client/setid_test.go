@@ -12,8 +12,9 @@ func TestTextIDWithoutAnIDIsAUsageError(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		ctx := t.Context()
 		note := Note{ID: "order-1"}
+		end := time.Date(2031, 1, 1, 0, 0, 0, 0, time.UTC)
 		payment := mustTransfer(t, c, 2, 1, 1).Transfer.ID
-		hold := must(c.PlaceHold(ctx, Hold{From: 1, To: 2, Amount: Units(3), For: time.Hour})).Transfer.ID
+		hold := must(c.PlaceHold(ctx, Hold{From: 1, To: 2, Amount: Units(3), End: end})).Transfer.ID
 		one := Transfer{From: 1, To: 2, Amount: Units(1), Note: note}
 
 		for name, err := range map[string]error{
@@ -21,7 +22,7 @@ func TestTextIDWithoutAnIDIsAUsageError(t *testing.T) {
 			"everything":     second(c.Transfer(ctx, Transfer{From: 1, To: 2, All: true, Note: note})),
 			"batch":          second(c.TransferBatch(ctx, []Transfer{one})),
 			"many":           second(c.TransferMany(ctx, []Transfer{one})),
-			"hold":           second(c.PlaceHold(ctx, Hold{From: 1, To: 2, Amount: Units(1), For: time.Hour, Note: note})),
+			"hold":           second(c.PlaceHold(ctx, Hold{From: 1, To: 2, Amount: Units(1), End: end, Note: note})),
 			"capture":        second(c.CaptureHold(ctx, Capture{Hold: hold, Amount: Units(1), Note: note})),
 			"forced capture": second(c.CaptureHold(ctx, Capture{Hold: hold, From: 1, To: 2, Amount: Units(1), Force: true, Note: note})),
 			"adjustment":     second(c.AdjustHold(ctx, Adjustment{Hold: hold, Increase: Units(1), Note: note})),
