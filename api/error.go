@@ -19,6 +19,10 @@ type Error struct {
 	// their own message. It is empty if Message has only the explanation.
 	Detail string `json:"-"`
 
+	// ContextErr is the error of the call's context, such as context.Canceled, if that had ended when
+	// the call failed as unavailable or with an unknown outcome. errors.Is matches it too.
+	ContextErr error `json:"-"`
+
 	// The remaining fields describe a transfer that the bank refused.
 	Reason    Reason  `json:"-"`
 	Account   Account `json:"-"` // the account that caused the refusal
@@ -57,15 +61,15 @@ func (e *Error) Naming(name string) string {
 	return strings.Replace(e.Message, "account "+e.Account.String(), name, 1)
 }
 
-// Is reports whether target is an *Error with the same Code and, if target has a Reason, the same
-// Reason. An id conflict matches only a target with that Reason: the id may have paid, so the
-// caller must not treat it like other refusals. errors.Is calls this method.
+// Is reports whether target is ContextErr, or an *Error with the same Code and, if target has a
+// Reason, the same Reason. An id conflict matches only a target with that Reason: the id may have
+// paid, so the caller must not treat it like other refusals. errors.Is calls this method.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	if !ok || t.Code != e.Code {
-		return false
+	if !ok {
+		return target != nil && target == e.ContextErr
 	}
-	return t.Reason == e.Reason || t.Reason == "" && e.Reason != ReasonIDConflict
+	return t.Code == e.Code && (t.Reason == e.Reason || t.Reason == "" && e.Reason != ReasonIDConflict)
 }
 
 // Cause identifies why a request got no answer, more precisely than Error.Code does. Test it

@@ -75,8 +75,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	if err := b.do(ctx); err != nil {
 		return nil, err
 	}
-	b.recogniseRetry(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
-	b.completeRefusals(ctx)
+	b.complete(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.checkTexts(ctx)
 	return results, batchError(results)
 }
@@ -96,8 +95,7 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 	if err := b.do(ctx); err != nil {
 		return Tally{}, err
 	}
-	b.recogniseRetry(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
-	b.completeRefusals(ctx)
+	b.complete(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.checkTexts(ctx)
 	b.tally.Others = slices.DeleteFunc(b.tally.Others, func(o Other) bool {
 		if o.Result.Outcome == Committed {
@@ -219,6 +217,16 @@ func (b *batch) do(ctx context.Context) error {
 	}
 	_, err := b.c.view.Do(ctx, &conn.Call{Batch: b})
 	return err
+}
+
+// complete adds to the results of failed transfers what the engine does not know. chosen reports
+// whether the caller has given a transfer its id.
+func (b *batch) complete(ctx context.Context, chosen func(at int) bool) {
+	b.recogniseRetry(ctx, chosen)
+	b.completeRefusals(ctx)
+	if ctx.Err() != nil {
+		b.each(func(_ int, res *Result) { res.noteContext(ctx) })
+	}
 }
 
 // Begin implements conn.Batch.

@@ -349,6 +349,6 @@ func (w finalWait) pause(ctx context.Context, step chart.Step) error {
 		case <-ctx.Done():
 		}
 	}
-	return &Error{Code: CodeUnavailable, Phase: "read", Shard: int(step.Waiting), Retryable: true, Hint: "check the servers: raftbank status",
+	return &Error{Code: CodeUnavailable, Phase: "read", Shard: int(step.Waiting), Retryable: true, Hint: "check the servers: raftbank status", ContextErr: ctx.Err(),
 		Message: fmt.Sprintf("%s is not final on %s yet: a transfer is unfinished there, or its clock is behind. Repeat the request", instantText(time.Unix(0, step.FinalNs)), step.Waiting)}
 }

@@ -66,6 +66,7 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 			}
 			if !all {
 				res = unconfirmedCancel(&res, why)
+				res.noteContext(ctx)
 			}
 		}
 		res.Latency = time.Since(start)

@@ -42,11 +42,15 @@ func (v Coverage) Incomplete() error {
 }
 
 // check returns the error that accompanies an answer.
-func (v Coverage) check(allowPartial bool) error {
+func (v Coverage) check(ctx context.Context, allowPartial bool) error {
 	if allowPartial {
 		return nil
 	}
-	return v.Incomplete()
+	err := v.Incomplete()
+	if e, ok := errors.AsType[*Error](err); ok {
+		e.ContextErr = ctx.Err()
+	}
+	return err
 }
 
 // add records whether a cluster was silent or behind. It returns err, or nil if err is

@@ -20,7 +20,8 @@
 //   - [Unknown]: the transfer may or may not have committed. Retry with the same id, or call
 //     [Client.Resolve].
 //
-// A deadline ends only the wait for an outcome. The transfer itself may still commit.
+// A deadline or a cancelled context ends only the wait for an outcome. The transfer itself may still
+// commit. The error then also matches the context's error, and a loop that retries must test that.
 //
 // # Errors
 //

@@ -56,6 +56,7 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 	switch {
 	case err != nil && lasts > 0:
 		*res = Result{Transfer: *t, Outcome: Unavailable, Shard: int(home), Detail: "the id is already in use, possibly by this same hold: " + err.Error()}
+		res.noteContext(ctx)
 		return res.Err()
 	case err != nil || len(first.Parts) != 1 || len(first.Entries) == 0 || first.UserData == t.UserData ||
 		first.Parts[0].From != t.From || first.Parts[0].To != t.To || first.Parts[0].Amount != t.Amount && !t.upTo:

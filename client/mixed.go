@@ -98,8 +98,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 		}
 		return
 	}
-	b.recogniseRetry(ctx, func(at int) bool { return !drawn[at] })
-	b.completeRefusals(ctx)
+	b.complete(ctx, func(at int) bool { return !drawn[at] })
 	for i, res := range sent {
 		if drawn[i] {
 			res.Already = time.Time{} // the id is new, so only this call can have decided the transfer

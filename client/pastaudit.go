@@ -158,6 +158,7 @@ func (w *auditWait) pause(ctx context.Context, s shard.ID, why string, cause *Er
 	if cause != nil {
 		e, why = *cause, cause.Message
 	}
+	e.ContextErr = ctx.Err()
 	e.Phase, e.Message = audit.Phase, fmt.Sprintf("the audit gave up after waiting %s for %s: %s", time.Since(w.since).Round(100*time.Millisecond), s, why)
 	return &e
 }

@@ -77,7 +77,7 @@ func (c *Client) PaymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 	if err != nil {
 		return PaymentTotals{}, err
 	}
-	return out, out.check(q.AllowPartial)
+	return out, out.check(ctx, q.AllowPartial)
 }
 
 func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {

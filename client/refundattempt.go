@@ -162,6 +162,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 			*res = Result{RefundOf: r.q.Payment}
 			outcome = r.send(ctx, step, res)
 			if earlier.Outcome == Unknown && res.Outcome == Unavailable {
+				earlier.noteContext(ctx)
 				*res, outcome = earlier, earlier.Err()
 			}
 			a.Sent(r.c.latest().routes, map[Outcome]txn.Decision{Committed: txn.DecidedCommitted, Aborted: txn.DecidedAborted}[res.Outcome])
@@ -176,6 +177,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 			return outcome
 		default:
 			res.refusalUnconfirmed("this attempt was refused, but a copy of the refund may have committed: " + err.Error())
+			res.noteContext(ctx)
 			return res.Err()
 		}
 	}

@@ -107,7 +107,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 		t.Actor = found.viewer.VisibleActor(t.Actor)
 		page.Transfers = append(page.Transfers, t)
 	}
-	return page, page.check(q.AllowPartial)
+	return page, page.check(ctx, q.AllowPartial)
 }
 
 // SearchHolds is Search for holds, whether they are active or have ended. From and To refer to the
@@ -123,5 +123,5 @@ func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage
 		info.Actor, info.EndActor = found.viewer.VisibleActor(info.Actor), found.viewer.VisibleActor(info.EndActor)
 		page.Holds = append(page.Holds, info)
 	}
-	return page, page.check(q.AllowPartial)
+	return page, page.check(ctx, q.AllowPartial)
 }

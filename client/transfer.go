@@ -21,7 +21,8 @@ import (
 // case, unless the client is closed or the request is invalid.
 //
 // If ctx ends first, the error is ErrUnknownOutcome, or ErrUnavailable if the transfer was
-// definitely not applied. After either, retry with the same id, which Result.Transfer.ID has.
+// definitely not applied, and it also matches ctx.Err(). After either, retry with the same id, which
+// Result.Transfer.ID has.
 // A transfer with the caller's own id needs every cluster; see Options.SkipIDCheck.
 //
 // Errors: for a refusal, both ErrRefused and the error of its reason, such as ErrInsufficientFunds;
@@ -89,7 +90,15 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 		c.checkText(ctx, res)
 	}
 	c.release(k)
+	res.noteContext(ctx)
 	return res.Err()
+}
+
+// noteContext records whether the context has ended, if that may be why the outcome is missing.
+func (r *Result) noteContext(ctx context.Context) {
+	if r.Outcome == Unavailable || r.Outcome == Unknown {
+		r.ctxErr = ctx.Err()
+	}
 }
 
 // Resolve finds out the outcome of a transfer, typically after ErrUnknownOutcome. If the transfer
@@ -120,6 +129,7 @@ func (c *Client) resolveWith(ctx context.Context, do func(*session.Engine, ledge
 	}
 	res := Result{}
 	c.fillResult(&res, r)
+	res.noteContext(ctx)
 	res.Latency, res.Steps = time.Since(k.Start), stepsOf(k)
 	res.Transfer = transferOf(r.Operation)
 	res.Transfer.ID = id
@@ -159,6 +169,7 @@ func failUnsent(res *Result, t *Transfer, err error) error {
 			res.Outcome, res.Reason, res.Account = Aborted, e.Reason, e.Account
 		case CodeUnavailable:
 			res.Outcome, res.Shard, res.Cause, res.Detail, res.Hint = Unavailable, e.Shard, e.Cause, e.Message, e.Hint
+			res.ctxErr = e.ContextErr
 		}
 	}
 	return err
@@ -241,7 +252,7 @@ func (r *Result) Err() error {
 		return r.err
 	}
 	e := &Error{
-		Shard: r.Shard, Phase: r.phase(), ID: r.Transfer.ID.String(), Cause: r.Cause, Detail: r.Detail,
+		Shard: r.Shard, Phase: r.phase(), ID: r.Transfer.ID.String(), Cause: r.Cause, Detail: r.Detail, ContextErr: r.ctxErr,
 		Reason: r.Reason, Account: r.subject(), Available: r.Available, Asked: r.Transfer.Amount,
 	}
 	switch r.Outcome {

@@ -133,4 +133,5 @@ type Result struct {
 	err    error         // if set, Err returns it; usually why the transfer was not sent
 	reused bool          // with ReasonIDConflict: the id check has found the other payment
 	text   txn.TextCheck // what the clusters said about the text
+	ctxErr error         // with Unavailable and Unknown: for Error.ContextErr
 }

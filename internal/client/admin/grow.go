@@ -154,7 +154,7 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 		return false, err
 	}
 	if res.Reply == nil {
-		e := r.op.Unavailable(res, phaseGrow)
+		e := r.op.Unavailable(ctx, res, phaseGrow)
 		if !e.Retryable || r.cancels || r.last.Stage == api.GrowNotStarted {
 			return false, e
 		}

@@ -68,7 +68,7 @@ func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, e
 
 // noCutError explains why an audit could not take a cut, and what to do.
 func (au Auditor) noCutError(ctx context.Context, r *session.Result) *api.Error {
-	e := au.Unavailable(r, Phase)
+	e := au.Unavailable(ctx, r, Phase)
 	if e.Code == api.CodeUnauthorised { // the servers are not at fault
 		return e
 	}

@@ -32,7 +32,7 @@ func (v *View) Ask(ctx context.Context, q session.Call, phase string) (*session.
 		v.DropIfBehind()
 		return nil, tableChanged(phase)
 	case r.Reply == nil:
-		return r, v.Unavailable(r, phase)
+		return r, v.Unavailable(ctx, r, phase)
 	case r.Reply.Status != wire.StatusOK:
 		return r, refusal(r, phase)
 	}

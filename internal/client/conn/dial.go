@@ -85,7 +85,9 @@ func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloRepl
 	if failed == nil {
 		return nil, &api.Error{Code: api.CodeUsage, Message: "no server address given: use host:port, or a comma-separated list"}
 	}
-	return nil, NoHandshake(errors.Join(failed...), "open")
+	e := NoHandshake(errors.Join(failed...), "open")
+	e.ContextErr = ctx.Err()
+	return nil, e
 }
 
 // asOpenError turns a refusal of the token into the error of Open. It returns other values unchanged.

@@ -2,6 +2,7 @@ package conn
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 
@@ -62,9 +63,10 @@ var causes = [...]api.Cause{
 
 // Unavailable returns the error, with a hint, for a request that a cluster or a server did not
 // answer.
-func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
+func (c *Conn) Unavailable(ctx context.Context, r *session.Result, phase string) *api.Error {
 	e := &api.Error{Code: api.CodeUnavailable, Message: r.Detail, Shard: int(r.Shard), Phase: phase, Retryable: true, Hint: c.StartHint(r)}
 	e.Cause = causes[r.Cause]
+	e.ContextErr = ctx.Err()
 	MarkSetupError(e)
 	return e
 }

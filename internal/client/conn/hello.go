@@ -29,7 +29,7 @@ func (v *View) AskHello(ctx context.Context, s shard.Server) (*wire.HelloReply, 
 		}
 		return nil, fmt.Errorf("server %s returned an invalid handshake reply: %v", s.ID, err)
 	case r.Cause == route.CauseUnreachable, r.Cause == route.CauseUnauthorised: // a handshake has just failed
-		return nil, v.Unavailable(r, "token")
+		return nil, v.Unavailable(ctx, r, "token")
 	}
 	ctx, cancel := context.WithTimeout(ctx, DialTimeout)
 	defer cancel()

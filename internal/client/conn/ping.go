@@ -20,7 +20,7 @@ func (v *View) Ping(ctx context.Context) error {
 		switch {
 		case err != nil:
 		case r.Reply == nil:
-			err = v.Unavailable(r, phase)
+			err = v.Unavailable(ctx, r, phase)
 		case r.Reply.Status == wire.StatusNotReady:
 			err = refusal(r, phase)
 		}
@@ -29,7 +29,7 @@ func (v *View) Ping(ctx context.Context) error {
 	_, errs := GatherUntil(ctx, v.Latest().Topology.Servers(), ask,
 		func(_ int, _ *struct{}, err error) (time.Duration, bool) { return 0, err == nil })
 	if err := v.Refounded(); err != nil {
-		return v.Unavailable(&session.Result{Cause: route.CauseOtherBank, Detail: err.Error()}, phase)
+		return v.Unavailable(ctx, &session.Result{Cause: route.CauseOtherBank, Detail: err.Error()}, phase)
 	}
 	if slices.Contains(errs, nil) {
 		return nil
@@ -40,5 +40,5 @@ func (v *View) Ping(ctx context.Context) error {
 		}
 	}
 	return &api.Error{Code: api.CodeUnavailable, Cause: api.CauseNoServer, Phase: phase, Retryable: true,
-		Message: "no server of the bank is available", Detail: errs[0].Error()}
+		Message: "no server of the bank is available", Detail: errs[0].Error(), ContextErr: ctx.Err()}
 }
