@@ -67,7 +67,7 @@ func TestGoProgram(t *testing.T) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			want, err := os.ReadFile(filepath.Join(dir, "output.txt"))
 			must(t, err)
-			binary := buildProgram(t, dir, "../../..")
+			binary := buildProgram(t, upgradedProgram(t, dir), "../../..")
 			require.Equal(t, string(want), runProgram(t, binary, current))
 			if testing.Short() && filepath.Base(dir) != "payments" {
 				return
@@ -79,6 +79,39 @@ func TestGoProgram(t *testing.T) {
 			require.Equal(t, string(want), runProgram(t, buildProgram(t, dir, last.source(t)), current), "with the old client")
 		})
 	}
+}
+
+// sourceEdits are the upgrade steps of the changelog for the programs that no longer compile.
+var sourceEdits = []struct{ file, old, new string }{
+	{"payments/main.go", "bank.NameOf(ctx, shop)", "must(bank.NameOf(ctx, shop))"},
+	{"payments/reads.go", "CreditLine: client.Units(7)", "CreditLine: new(client.Units(7))"},
+}
+
+// TestGoSourceEdits checks that the programs are edited only for listed breaks.
+func TestGoSourceEdits(t *testing.T) {
+	var edits []string
+	for _, e := range sourceEdits {
+		edits = append(edits, e.file+": "+e.old)
+	}
+	breaks.Read(t, "edit").Check(t, edits)
+}
+
+// upgradedProgram returns a copy of a program's directory with its sourceEdits.
+func upgradedProgram(t *testing.T, program string) string {
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(program)))
+	for _, e := range sourceEdits {
+		name, ok := strings.CutPrefix(e.file, filepath.Base(program)+"/")
+		if !ok {
+			continue
+		}
+		path := filepath.Join(dir, name)
+		text, err := os.ReadFile(path)
+		must(t, err)
+		require.Contains(t, string(text), e.old, e.file)
+		must(t, os.WriteFile(path, []byte(strings.ReplaceAll(string(text), e.old, e.new)), 0o600))
+	}
+	return dir
 }
 
 // buildProgram builds a program as a module of its own, with the client of a source tree. The binary
