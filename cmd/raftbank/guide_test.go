@@ -34,6 +34,7 @@ var guidePages = []string{
 	"guide/holds.md",
 	"guide/refunds.md",
 	"guide/clients.md",
+	"guide/go.md",
 	"guide/search.md",
 	"guide/statements.md",
 	"guide/events.md",

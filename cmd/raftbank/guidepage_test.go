@@ -44,6 +44,7 @@ func readExamples(t *testing.T, name string) (examples []pageExample) {
 		end = at[1]
 		switch last := len(examples) - 1; {
 		case language == "python": // lab/suites/clients runs it
+		case language == "go" && strings.HasPrefix(code, "func "): // TestGoGuide in raftbanktest runs it
 		case language == "sh" || language == "go":
 			e := pageExample{place: place, language: language, code: code}
 			if m := requiredRight.FindStringSubmatch(before); m != nil {

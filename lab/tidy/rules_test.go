@@ -186,6 +186,7 @@ var layers = map[string]layer{
 
 	"cmd/raftbank":              {Own: own("frontend/cli")},
 	"examples":                  {},
+	"examples/payouts":          {Own: []string{"client"}},
 	"examples/wallet":           {Own: []string{"client"}},
 	"examples/gen":              {Own: own("core/shard", "core/ledger", "config", "frontend/cli")},
 	"lab/tidy":                  {},
