@@ -70,7 +70,7 @@ func TestSetID(t *testing.T) {
 
 // A program may begin to use SetID while it still retries payments that it has sent before.
 func TestSetIDRecognizesEarlierPayments(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+	withBooks(t, func(t *testing.T, _ *network, c *Client) {
 		ctx := t.Context()
 		payment := Transfer{ID: must(TransferID("order-1")), From: 1, To: 11, Amount: Units(4)}
 		refund := Refund{ID: must(TransferID("refund-1")), Payment: payment.ID, Amount: Units(1)}
