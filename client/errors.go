@@ -36,8 +36,8 @@ var (
 	// although it has CodeRefused and the outcome Aborted.
 	ErrIDConflict error = refusedFor(ReasonIDConflict)
 
-	// ErrRefused matches every other refusal, whatever its reason. The request never commits, so another
-	// attempt needs a new id. Make none after ErrCancelled, because it would undo the cancellation.
+	// ErrRefused matches every other refusal. The request never commits, so another attempt needs a
+	// new id. Make none after ErrCancelled, because it would undo the cancellation.
 	// Each of the following errors matches one Reason.
 	ErrRefused           error = conn.ErrRefused
 	ErrInsufficientFunds error = refusedFor(ReasonInsufficientFunds)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"time"
 
 	"raftbank/client"
 )
@@ -49,7 +48,6 @@ func ExampleClient_Transfer() {
 	for range 2 {
 		_, err := bank.Transfer(ctx, t)
 		for ctx.Err() == nil && (errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, client.ErrUnavailable)) {
-			time.Sleep(time.Second)
 			_, err = bank.Transfer(ctx, t)
 		}
 		fmt.Println("moved:", err == nil)

@@ -16,11 +16,16 @@ import (
 func retry(ctx context.Context, call func() error) error {
 	for {
 		err := call()
-		again := errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, client.ErrUnavailable)
-		if !again || ctx.Err() != nil {
+		if !errors.Is(err, client.ErrUnknownOutcome) && !errors.Is(err, client.ErrUnavailable) {
 			return err
 		}
-		time.Sleep(time.Second)
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return err
+		}
 	}
 }
 
