@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
@@ -253,6 +255,38 @@ func TestSnapshotsReadWhileFilesAreReplaced(t *testing.T) {
 	}
 	close(stop)
 	readers.Wait()
+	r.packAll()
+	r.check()
+}
+
+// A waiting writer of a sync.RWMutex blocks all later readers, and the event loop is one of them.
+func TestPackingDoesNotWaitForAHungRead(t *testing.T) {
+	var armed atomic.Bool
+	reached, resume := make(chan struct{}), make(chan struct{})
+	r := newPackRun(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpFileReadAt && armed.CompareAndSwap(true, false) {
+			close(reached)
+			<-resume
+		}
+		return nil
+	})))
+	snapshot := r.h.Snapshot()
+	armed.Store(true)
+	var reader sync.WaitGroup
+	reader.Go(func() { snapshot.Raw(nil, packRows-1, 1) })
+	<-reached
+
+	// The copy of the first file is complete, but does not take its place yet.
+	for range 5 {
+		r.packer.tick()
+	}
+	require.True(t, r.h.packing.sealed)
+	require.False(t, r.h.isPacked(0))
+
+	close(resume)
+	reader.Wait()
+	r.packer.tick()
+	require.True(t, r.h.isPacked(0))
 	r.packAll()
 	r.check()
 }

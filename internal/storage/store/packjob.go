@@ -26,6 +26,7 @@ type packJob struct {
 	packer blockPacker
 	blocks uint64 // that are packed so far
 	size   int64  // of the output so far
+	sealed bool   // the output is complete and durable
 
 	plain, packed, extents []byte
 
@@ -92,8 +93,8 @@ func (j *packJob) packRun(count uint64) error {
 	return j.writeError(err)
 }
 
-// finish makes the output durable and puts it in the place of the original.
-func (j *packJob) finish() error {
+// seal completes the output and makes it durable.
+func (j *packJob) seal() error {
 	h := j.from
 	header := fileHeader{capacity: h.fileBlocks, packed: true, size: j.size}
 	if _, err := j.out.WriteAt(h.encodeHeader(j.number, header), 0); err != nil {
@@ -102,6 +103,18 @@ func (j *packJob) finish() error {
 	if err := j.out.SyncData(); err != nil {
 		return j.writeError(err)
 	}
+	j.sealed = true
+	return nil
+}
+
+// finish puts the output in the place of the original, or leaves that to a later step.
+func (j *packJob) finish() error {
+	h := j.from
+	if !j.sealed {
+		if err := j.seal(); err != nil {
+			return err
+		}
+	}
 	if replaced, err := j.replace(); !replaced {
 		return err
 	}
@@ -109,7 +122,9 @@ func (j *packJob) finish() error {
 	return errors.Join(datadir.SyncDir(h.fs, h.path), h.files[j.number].closePlain())
 }
 
-// replace renames the output and directs all readers to it, unless the job was cancelled.
+// replace renames the output and directs all readers to it, unless the job was cancelled or the
+// history is being read. It must not wait for the lock: behind a read that hangs, that would block
+// every later reader, including the event loop.
 func (j *packJob) replace() (replaced bool, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -117,7 +132,9 @@ func (j *packJob) replace() (replaced bool, err error) {
 		return false, nil
 	}
 	h := j.from
-	h.rewriting.Lock()
+	if !h.rewriting.TryLock() {
+		return false, nil
+	}
 	defer h.rewriting.Unlock()
 	if err := h.fs.Rename(j.name(), h.fileName(j.number)); err != nil {
 		return false, j.writeError(err)
