@@ -23,6 +23,12 @@ type DiskIndex interface {
 	Locate(id TransferID) Location
 }
 
+// DiskRefundIndex is a RefundIndex whose older keys are on disk.
+type DiskRefundIndex interface {
+	// Recent is the part of Get that needs no disk. Get has no further positions at or after from.
+	Recent(payment TransferID) (positions []uint64, from uint64)
+}
+
 // Location is what a DiskIndex knows about an id without the disk.
 type Location struct {
 	Position uint64
@@ -62,6 +68,16 @@ func (s *State) MayBeOld(id TransferID, cachedRows uint64) bool {
 	return at.Search != nil || at.Found && at.Position+cachedRows < s.firstInMemory()
 }
 
+// NeedsDisk reports whether some of what Prefetch.ID wants is not in memory. Unlike MayBeOld, it
+// does not rely on the page cache, and it includes the id's earlier rows, such as its vote.
+func (s *State) NeedsDisk(id TransferID) bool {
+	at := s.locate(id)
+	if !at.Found {
+		return at.Search != nil
+	}
+	return at.Position < s.firstInMemory() || !s.InMemory(func() { s.readDetails(at.Position) })
+}
+
 // ScreenOperations yields the operations among some records that may need old rows, each with its
 // number: refunds, and those whose id Screen does not rule out.
 func (s *State) ScreenOperations(records []Record) iter.Seq2[int, Operation] {
@@ -85,7 +101,7 @@ func (s *State) ScreenOperations(records []Record) iter.Seq2[int, Operation] {
 }
 
 // InMemory calls read, and reports whether it has completed. It interrupts read at the first row,
-// id or version of settings that needs the disk, so read must have no effects.
+// id, list of refunds or version of settings that needs the disk, so read must have no effects.
 func (s *State) InMemory(read func()) (completed bool) {
 	defer func() {
 		if v := recover(); v != nil && v != (needsDisk{}) {
@@ -118,15 +134,19 @@ func (s *State) readThrough(o *overlay, read func()) {
 		return
 	}
 	o.firstInMemory = s.firstInMemory()
-	history, ids, settings := s.history, s.ids, s.settings
+	history, ids, settings, refunds := s.history, s.ids, s.settings, s.refunds.committed
 	defer func() {
 		s.history = history
 		s.ids = ids
 		s.settings = settings
+		s.refunds.committed = refunds
 	}()
 	s.history = overlaidHistory{history, o}
 	s.ids = overlaidIndex{ids, index, o}
 	s.settings = overlaidSettings{settings, o}
+	if disk, ok := refunds.(DiskRefundIndex); ok {
+		s.refunds.committed = overlaidRefunds{refunds, disk, s, o}
+	}
 	read()
 }
 
@@ -193,4 +213,26 @@ func (x overlaidSettings) Get(key SettingsKey) (uint64, bool) {
 	}
 	x.miss()
 	return x.SettingsIndex.Get(key)
+}
+
+type overlaidRefunds struct {
+	RefundIndex
+	disk  DiskRefundIndex
+	state *State
+	*overlay
+}
+
+// Get implements RefundIndex.
+func (x overlaidRefunds) Get(payment TransferID) []uint64 {
+	recent, from := x.disk.Recent(payment)
+	// Refunds that are newer than the Prefetch may have left the memory again.
+	if then, ok := x.fetched.refunds[payment]; ok && then.rows >= from {
+		return append(recent, then.positions...)
+	}
+	// A refund follows its payment, so all refunds of a recent payment are recent too.
+	if position, ok := x.state.find(payment); ok && position >= from {
+		return recent
+	}
+	x.miss()
+	return x.RefundIndex.Get(payment)
 }

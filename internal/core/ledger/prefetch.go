@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"maps"
+	"slices"
 
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
@@ -24,6 +25,13 @@ type Prefetch struct {
 	rows     map[uint64]*Row
 	ids      map[TransferID]Location // of the ids that needed a Search, with its result
 	settings memorySettings
+	refunds  map[TransferID]fetchedRefunds // by payment
+}
+
+// fetchedRefunds is a result of RefundIndex.Get, which is complete for a history of that many rows.
+type fetchedRefunds struct {
+	positions []uint64
+	rows      uint64
 }
 
 // Prefetch returns a Prefetch that wants nothing yet.
@@ -31,6 +39,7 @@ func (s *State) Prefetch() *Prefetch {
 	return &Prefetch{
 		state: s, erasures: s.WatchErasures(),
 		rows: map[uint64]*Row{}, ids: map[TransferID]Location{}, settings: memorySettings{},
+		refunds: map[TransferID]fetchedRefunds{},
 	}
 }
 
@@ -61,8 +70,7 @@ func (p *Prefetch) lookUp(id TransferID, found func(*State, *Row)) {
 	})
 }
 
-// Refunds wants a payment and its refunds. Their positions are not kept, because there may soon be
-// more. The State reads them again, from the cache of the index.
+// Refunds wants a payment and its refunds.
 func (p *Prefetch) Refunds(payment TransferID) {
 	p.lookUp(payment, func(s *State, _ *Row) {
 		for _, position := range s.refundPositions(payment) {
@@ -74,7 +82,7 @@ func (p *Prefetch) Refunds(payment TransferID) {
 	}
 }
 
-// RefundCount wants a payment, and brings what State.RefundCount reads into the cache of the index.
+// RefundCount wants a payment, and what State.RefundCount reads.
 func (p *Prefetch) RefundCount(payment TransferID) {
 	p.lookUp(payment, func(s *State, _ *Row) { s.RefundCount(payment) })
 }
@@ -147,10 +155,15 @@ func (p *Prefetch) Closing(number uint32, from ClosingPlace, n int) {
 // History.Read does.
 func (p *Prefetch) Run(a *Archive) {
 	s := &a.rows
-	history, settings := s.history, s.settings
-	defer func() { s.history, s.settings = history, settings }()
+	history, settings, refunds := s.history, s.settings, s.refunds.committed
+	defer func() {
+		s.history = history
+		s.settings = settings
+		s.refunds.committed = refunds
+	}()
 	s.history = recordedHistory{history, p.rows}
 	s.settings = recordedSettings{settings, p.settings}
+	s.refunds.committed = recordedRefunds{refunds, history.Len(), p.refunds}
 	s.actors.read = nil // the rows of a cached actor would not be recorded
 	for _, read := range p.reads {
 		a.Pause()
@@ -164,6 +177,7 @@ func (p *Prefetch) Merge(other *Prefetch) {
 	maps.Copy(p.rows, other.rows)
 	maps.Copy(p.ids, other.ids)
 	maps.Copy(p.settings, other.settings)
+	maps.Copy(p.refunds, other.refunds)
 }
 
 // readDetails reads the rows of Prefetch.Row, and returns the one at the position.
@@ -210,4 +224,18 @@ func (x recordedSettings) Get(key SettingsKey) (uint64, bool) {
 		x.found.Put(key, position)
 	}
 	return position, ok
+}
+
+// recordedRefunds keeps each list of refunds that is read.
+type recordedRefunds struct {
+	RefundIndex
+	rows  uint64 // of the Archive
+	found map[TransferID]fetchedRefunds
+}
+
+// Get implements RefundIndex.
+func (x recordedRefunds) Get(payment TransferID) []uint64 {
+	positions := x.RefundIndex.Get(payment)
+	x.found[payment] = fetchedRefunds{slices.Clone(positions), x.rows}
+	return positions
 }

@@ -26,6 +26,19 @@ func (s *State) Knows(id TransferID) bool {
 
 // Lookup returns what the shard has recorded about an id, or false if the id's state is None.
 func (s *State) Lookup(id TransferID) (Outcome, bool) {
+	o, ok := s.LookupNewest(id)
+	if o.VotePos < o.FinalPos {
+		var vote Row
+		s.history.Read(o.VotePos, &vote)
+		o.VoteEpoch = vote.Epoch
+		o.ActorLink = vote.ActorLink
+	}
+	return o, ok
+}
+
+// LookupNewest is like Lookup, but does not read the vote of a finished transfer, which may be much
+// older than its outcome. VoteEpoch and ActorLink are then not valid.
+func (s *State) LookupNewest(id TransferID) (Outcome, bool) {
 	position, ok := s.find(id)
 	if !ok {
 		return Outcome{}, false
@@ -60,8 +73,6 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 	}
 	if r.Prev != 0 {
 		o.VotePos = r.Prev - 1
-		s.history.Read(o.VotePos, &r)
-		o.VoteEpoch = r.Epoch
 	}
 	o.ActorLink = r.ActorLink
 	return o, true
@@ -97,6 +108,9 @@ func (s *State) Shares(a shard.Account) (parts []Account) {
 
 // Customers returns the number of customer accounts.
 func (s *State) Customers() int { return s.accounts.Customers() }
+
+// IsPrepared reports whether a transfer is prepared. It reads no row.
+func (s *State) IsPrepared(id TransferID) bool { return s.prepared.at(id) != 0 }
 
 // PreparedCount returns the number of prepared transfers.
 func (s *State) PreparedCount() int { return s.prepared.byID.Len() }

@@ -36,7 +36,9 @@ func (s *State) logSplit(split shard.Split) {
 		s.plans.open = Plan{}
 	}
 	record := Operation{splitRecord(split, next.Version())}
-	s.write(s.newRow(RowSplit, Committed, s.audit.epoch), record, nil)
+	row := s.newRow(RowSplit, Committed, s.audit.epoch)
+	s.write(row, record, nil)
+	s.keepTime(row)
 	if split.Parent != s.shard {
 		p.beginEra(era{s.history.Len(), EntryID{s.index, s.term}, s.shard, next})
 		return

@@ -19,6 +19,9 @@ type State struct {
 	index, term uint64
 	// timeNs is the shard's clock and bookNs its book time (booktime.go). Neither decreases.
 	timeNs, bookNs int64
+	// keptTimesNs has the times of the RowGenesis and the RowSplits, by position. It is not
+	// replicated, and may lack some (foundingtimes.go).
+	keptTimesNs map[uint64]int64
 
 	accounts accounts.Table
 	prepared preparedSet
@@ -84,6 +87,7 @@ func NewOn(id shard.ID, h History, x Index) *State {
 		accounts: *accounts.NewTable(),
 		shard:    id, prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
 		settings: memorySettings{}, refunds: newRefundTable(), placement: placement{lineage: []shard.ID{id}},
+		keptTimesNs: map[uint64]int64{},
 	}
 }
 
@@ -240,6 +244,7 @@ func (s *State) applyGenesis(g *Genesis) Result {
 	sum := s.accounts.AddFounding(r, g.OpeningBalance, g.Currency)
 	row := s.newRow(RowGenesis, Committed, 0)
 	s.write(row, Operation{Transfer{Debit: shard.World, Amount: sum, Currency: g.Currency}.Record()}, nil)
+	s.keepTime(row)
 	for slot := range s.accounts.Len() {
 		s.accounts.Edit(slot).LastRow = row.Position + 1
 	}

@@ -3,6 +3,7 @@ package eventloop
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
+	"raftbank/internal/storage/store"
 	"raftbank/lab/fixtures/skip"
 )
 
@@ -39,8 +41,6 @@ type coldQuery struct {
 	// each occurs in the answer at least coldItems times, which shows that the page is a long one.
 	// It is empty for an answer without a list of old things.
 	each string
-	// loopReads is how many reads the query may make in the event loop, whatever its page.
-	loopReads int
 }
 
 func (s *coldSite) queries() []coldQuery {
@@ -55,9 +55,9 @@ func (s *coldSite) queries() []coldQuery {
 		{name: "statement with holds", request: strong(query.Statement, query.StatementArgs{Account: 5}), each: "hold_ended"},
 		{name: "period", request: strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}), each: "private"},
 		{name: "payment", request: strong(query.Transfer, query.ByID{ID: paid})},
-		{name: "payment with its refunds", request: strong(query.Transfer, query.ByID{ID: paid, WithRefunds: 1}), loopReads: 1},
+		{name: "payment with its refunds", request: strong(query.Transfer, query.ByID{ID: paid, WithRefunds: 1})},
 		{name: "capture", request: strong(query.Transfer, query.ByID{ID: coldID(coldCapture, 7)})},
-		{name: "refunds", request: strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}), each: "refund_of", loopReads: 1},
+		{name: "refunds", request: strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}), each: "refund_of"},
 		{name: "payer's holds", request: strong(query.Holds, query.HoldsArgs{AccountPage: query.AccountPage{Account: 5}}), each: "private"},
 		{name: "payee's holds", request: strong(query.HoldsFor, query.AccountPage{Account: 6}), each: "private"},
 		{name: "adjustments", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldHold, 0), AccountPage: query.AccountPage{Limit: 100}}), each: "increase"},
@@ -85,8 +85,8 @@ func (s *coldSite) queries() []coldQuery {
 		{name: "customer sums", request: strong(query.CustomerSums, struct{}{})},
 		{name: "ranking", request: strong(query.Ranking, query.RankingArgs{Query: "{}"})},
 		{name: "decimals", request: strong(query.Decimals, query.DecimalsArgs{})},
-		{name: "finality", request: strong(query.Finality, query.AtTime{At: now}), loopReads: 1},
-		{name: "chart", request: strong(query.Chart, query.AtTime{}), loopReads: 1},
+		{name: "finality", request: strong(query.Finality, query.AtTime{At: now})},
+		{name: "chart", request: strong(query.Chart, query.AtTime{})},
 		{name: "datastore", request: datastore(`{"from":3}`), each: "intra"},
 		{name: "datastore of an account", request: datastore(`{"account":"3","before":4000}`), each: "intra"},
 		{name: "datastore of an id", request: datastore(fmt.Sprintf(`{"id":%q}`, paid))},
@@ -111,7 +111,7 @@ func TestQueriesReadTheDiskOutsideTheLoop(t *testing.T) {
 		t.Run(q.name, func(t *testing.T) {
 			reply := s.request(q.request)
 			require.Equal(t, wire.StatusOK, reply.Status, reply.Text)
-			require.LessOrEqual(t, s.lead.reads.inLoop, q.loopReads)
+			require.Zero(t, s.lead.reads.inLoop)
 			if q.each != "" {
 				require.GreaterOrEqual(t, bytes.Count(reply.Body, []byte(q.each)), coldItems)
 			}
@@ -124,6 +124,172 @@ func TestQueriesReadTheDiskOutsideTheLoop(t *testing.T) {
 	// A new kind of query needs a row in queries.
 	slices.Sort(kinds)
 	require.Equal(t, query.Numbers(), slices.Compact(kinds))
+}
+
+func TestOtherRequestsReadTheDiskOutsideTheLoop(t *testing.T) {
+	s := newColdSite(t)
+
+	// The newest row of this hold is in memory, but the row that placed it is not.
+	hold, _ := s.lead.state().Hold(coldID(coldHold, 1))
+	release := ledger.Transfer{ID: hold.ID, Kind: ledger.KindRelease, Debit: 5, Credit: 6, UserData: hold.Row + 1}
+	s.propose([]ledger.Record{release.Record()})
+	_, open := s.lead.state().Hold(hold.ID)
+	require.False(t, open)
+
+	// The other requests write. Apply reads the rows that they name.
+	covered := map[wire.Type]bool{
+		wire.TypeTransfer: true, wire.TypePrepare: true, wire.TypeFinish: true, wire.TypeCancel: true,
+		wire.TypeChange: true, wire.TypeTable: true,
+	}
+	ids := []ledger.TransferID{coldID(coldPayment, 7), coldID(coldHold, 2), hold.ID}
+	for _, c := range []struct {
+		name    string
+		request wire.Message
+	}{
+		{"id check", wire.NewLookup(wire.Header{}, ids)},
+		{"status of ids", &wire.StatusRequest{IDs: ids}},
+		{"inquiry", inquiryAbout(ids...)},
+		{"balance", &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1, 5}}},
+		{"audit", &wire.AuditRequest{Step: wire.AuditCollect, Number: 1}},
+		{"status of the server", &wire.AdminRequest{Kind: wire.AdminStatus}},
+		{"check", &wire.AdminRequest{Kind: wire.AdminCheck}},
+		{"founding time", foundingQuery()},
+	} {
+		s.tick(2) // renews the time for queries
+		t.Run(c.name, func(t *testing.T) {
+			reply := s.request(c.request)
+			require.NotZero(t, reply.Request)
+			require.Equal(t, wire.StatusOK, reply.Status, reply.Text)
+			require.Zero(t, s.lead.reads.inLoop)
+		})
+		covered[wire.TypeOf(c.request)] = true
+	}
+
+	// A new type of request needs a row above.
+	for kind := wire.TypeTransfer; kind < math.MaxUint8; kind++ {
+		if wire.New(kind) != nil && kind != wire.TypeReply {
+			require.True(t, covered[kind], kind.String())
+		}
+	}
+}
+
+func inquiryAbout(ids ...ledger.TransferID) *wire.InquireRequest {
+	m := &wire.InquireRequest{}
+	for _, id := range ids {
+		m.Items = append(m.Items, wire.Inquiry{ID: id, Participants: []shard.ID{1, 2}})
+	}
+	return m
+}
+
+// newSiteWithOldVote returns a bank of two clusters, in which C1 has voted on a payment of account 1.
+// The vote is on disk, and C2 knows nothing of the payment.
+func newSiteWithOldVote(t *testing.T) (*coldSite, ledger.Operation) {
+	s := &coldSite{agedSite: &agedSite{site: newSite(t, siteOptions{seed: 1, servers: 1, watched: true})}}
+	s.begin(childOptions{parent: 1, servers: 1})
+	s.finish()
+	s.tick(20)
+	s.lead = s.leader(1)
+	s.fill(2 * store.BlockRows)
+	op := paymentBetween(1, siteAccounts, 1)
+	s.request(&wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}})
+	s.fill(3000)
+	require.True(t, s.lead.state().IsPrepared(op.ID()))
+	return s, op
+}
+
+func TestOldVotesAreReadOutsideTheLoop(t *testing.T) {
+	s, op := newSiteWithOldVote(t)
+	balance := &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}}
+	wantAnswer := func(m wire.Message) {
+		t.Helper()
+		s.request(m)
+		s.until("the request is answered", func() bool { return len(s.answers) > 0 })
+		s.wantReply(s.answers[0], wire.StatusOK, "")
+	}
+	for _, m := range []wire.Message{
+		wire.NewLookup(wire.Header{}, []ledger.TransferID{op.ID()}),
+		&wire.StatusRequest{IDs: []ledger.TransferID{op.ID()}},
+		inquiryAbout(op.ID()),
+		&wire.AdminRequest{Kind: wire.AdminInDoubt},
+		strong(query.Transfer, query.ByID{ID: op.ID()}),
+		balance, // it finds the payment undecided
+	} {
+		wantAnswer(m)
+		require.Zero(t, s.lead.reads.inLoop, "%+v", m)
+	}
+
+	// Totals that cannot settle the payment compare the time of its vote with their period.
+	s.isolate(s.leader(2).id)
+	wantAnswer(strong(query.PaymentTotals, query.TotalsArgs{Query: `{"bounds":[0,2]}`}))
+	require.Contains(t, string(s.answers[0].Body), `"behind":true`)
+	require.Zero(t, s.lead.reads.inLoop)
+}
+
+func TestBalanceThatFinishesAPaymentDoesNotReadItsOldVote(t *testing.T) {
+	s, op := newSiteWithOldVote(t)
+	s.ask(s.leader(2), &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}})
+
+	reply := s.request(&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}})
+	require.Len(t, reply.Balances, 1)
+	require.Zero(t, s.lead.reads.inLoop)
+	require.Equal(t, ledger.Committed, s.stateOf(op.ID()))
+}
+
+func TestInquiryOfAShardLooksUpOldIDsOutsideTheLoop(t *testing.T) {
+	s, _ := newSiteWithOldVote(t)
+	var results []wire.Result
+	s.drop = func(_, _ shard.ServerID, m wire.Message) bool {
+		if reply, ok := m.(*wire.Reply); ok && reply.Request == askConn {
+			results = append(results, reply.Results...)
+		}
+		return false
+	}
+	m := inquiryAbout(coldID(coldFiller, 1))
+	m.Header = wire.Header{Request: askConn, Shard: 1, Placement: s.lead.state().Version()}
+	s.forgetReads()
+	s.lead.inbox = append(s.lead.inbox, Input{Peer: s.leader(2).id, Message: m})
+	s.run()
+	require.Len(t, results, 1)
+	require.NotZero(t, s.lead.reads.inJobs)
+	require.Zero(t, s.lead.reads.inLoop)
+}
+
+func TestRefundsDuringALookupAreInItsAnswer(t *testing.T) {
+	for name, rowsMeanwhile := range map[string]int{"in memory": 1, "in a checkpoint": 1000} {
+		t.Run(name, func(t *testing.T) {
+			s := newColdSite(t)
+			s.holdJobs = true
+			s.request(strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}))
+			s.runHeld()
+
+			s.propose(refundNumber(coldItems))
+			s.fill(rowsMeanwhile)
+			s.tick(20)
+			s.finishHeld()
+			require.Equal(t, coldItems+1, bytes.Count(s.reply.Body, []byte("refund_of")))
+		})
+	}
+}
+
+func TestRefundsOfANewPaymentNeedTheDiskOnlyAfterACheckpoint(t *testing.T) {
+	s := newColdSite(t)
+	payment := paymentBetween(100, 101, 2)
+	refund, _ := ledger.NewRefund(coldID(newPayment, 0), payment, []ledger.Amount{ledger.Units(1)})
+	s.propose(payment)
+	s.propose(refund)
+	refunds := strong(query.Refunds, query.ByID{ID: payment.ID()})
+	require.Contains(t, string(s.request(refunds).Body), refund.ID().String())
+	require.Zero(t, s.lead.reads.inLoop)
+	require.Zero(t, s.lead.reads.inJobs)
+
+	// The log grows, but the history does not. So the payment's rows and its id stay in memory.
+	checkpoints := s.lead.checkpoints
+	for s.lead.checkpoints < checkpoints+2 {
+		s.propose(slices.Repeat(payment, 100))
+		s.tick(1)
+	}
+	require.Contains(t, string(s.request(refunds).Body), refund.ID().String())
+	require.Zero(t, s.lead.reads.inLoop)
 }
 
 // On a single processor, a payment waits for a job until that pauses.

@@ -163,7 +163,7 @@ func (s *coldSite) fill(rows int) {
 	var records []ledger.Record
 	for range rows {
 		s.fillers++
-		payer := shard.Account(1000 + s.fillers%500)
+		payer := shard.Account(400 + s.fillers%500)
 		records = append(records, ledger.Transfer{ID: coldID(coldFiller, s.fillers), Debit: payer, Credit: payer + 1, Amount: ledger.Units(1)}.Record())
 	}
 	s.propose(records)
@@ -191,10 +191,17 @@ func (s *coldSite) finishHeld() {
 // request sends the leader a request, and forgets the earlier replies and reads.
 func (s *coldSite) request(m wire.Message) *wire.Reply {
 	s.answers = nil
+	s.forgetReads()
+	return s.ask(s.lead, m)
+}
+
+// forgetReads resets the counts. It also replaces the only block in the leader's cache, which could
+// hide a read, with a block of fillers.
+func (s *coldSite) forgetReads() {
+	s.lead.state().Lookup(coldID(coldFiller, 2500))
 	for _, n := range s.nodes {
 		n.reads = diskReads{}
 	}
-	return s.ask(s.lead, m)
 }
 
 // results returns the results in all replies since request, in the order of their items.

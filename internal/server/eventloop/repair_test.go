@@ -60,7 +60,7 @@ func (s *agedSite) restartAll() {
 
 // ask returns the last reply that a request gets without a tick, or an empty one.
 func (s *agedSite) ask(n *node, m wire.Message) *wire.Reply {
-	*wire.HeaderOf(m) = wire.Header{Request: 1, Shard: 1, Placement: shard.FirstVersion}
+	*wire.HeaderOf(m) = wire.Header{Request: 1, Shard: n.server.cluster.Shard, Placement: s.topology.Map().Version()}
 	s.reply = &wire.Reply{}
 	n.inbox = append(n.inbox, Input{Conn: askConn, Message: m})
 	s.run()
@@ -75,6 +75,9 @@ func (s *agedSite) propose(records []ledger.Record) {
 
 func (s *agedSite) commit(c ledger.Command) {
 	n := s.leader(1)
+	if version := n.state().Version(); version > shard.FirstVersion {
+		c.Version = version
+	}
 	require.NoError(s.t, n.group().Propose(ledger.EncodeEntry(&ledger.Entry{TimeNs: 1, Commands: []ledger.Command{c}})))
 	n.due = true
 	s.run()

@@ -2,22 +2,23 @@ package replica
 
 import (
 	"raftbank/internal/core/wire"
-	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 )
 
-// isFoundingQuery reports whether m asks for the cluster's founding time, the time of its first
-// row. Clients do that with a stale Finality query for the time 0.
-func isFoundingQuery(m *wire.QueryRequest) bool {
-	return !m.Strong && m.Kind == query.Finality.Number && query.Finality.Args(m).At == query.At(0)
+// A client asks for the cluster's founding time first on every connection, and its payments wait for
+// the answer. So that answer needs no disk, and no intact first row either.
+
+// loadFoundingTimes brings the times of the founding and of the split into memory, before the
+// replica serves. If a row is damaged, the queries that need it read it in jobs until one succeeds.
+func (r *Replica) loadFoundingTimes() {
+	_ = tryRead(r.options.Damage, func() { r.state.FoundedNs() })
+	_ = tryRead(r.options.Damage, func() { r.state.SplitNs() })
 }
 
-// answerFounding answers the query for the founding time, which a client sends first on every
-// connection. If the first row is damaged, it answers without that time. Otherwise no client could
-// connect if the row were damaged on every replica, and all payments would stop.
-func (r *Replica) answerFounding(c call, m *wire.QueryRequest) {
-	answer := &serverapi.Finality{}
-	var err error
-	_ = tryRead(r.options.Damage, func() { answer, err = r.view().Finality(query.Finality.Args(m)) })
-	r.answerWith(c, answer, err)
+// isFoundingQuery reports whether m asks for the founding time. Clients do that with a stale
+// Finality query for the time 0. If its job meets damage, it is answered without that time.
+// Otherwise no client could connect if the first row were damaged on every replica.
+func isFoundingQuery(m wire.Message) bool {
+	q, ok := m.(*wire.QueryRequest)
+	return ok && !q.Strong && q.Kind == query.Finality.Number && query.Finality.Args(q).At == query.At(0)
 }

@@ -65,6 +65,19 @@ func (r *Replica) inquireForClient(c call, m *wire.InquireRequest) {
 	r.afterLookups(c, m, r.oldAmong(ids, r.state.Screen(ids)), func() { r.inquire(c, m) })
 }
 
+// inquireForShard is like inquireForClient, but counts on the page cache for recent rows and for the
+// votes of prepared transfers. Strong reads and audits of a busy bank cause many such inquiries, and
+// they must not queue behind the lookups of old payments.
+func (r *Replica) inquireForShard(c call, m *wire.InquireRequest) {
+	var old []ledger.TransferID
+	for i := range m.Items {
+		if id := m.Items[i].ID; r.state.MayBeOld(id, cachedRows) {
+			old = append(old, id)
+		}
+	}
+	r.afterLookups(c, m, old, func() { r.inquire(c, m) })
+}
+
 // inquire reports this shard's state of each transfer in an inquiry. Any replica answers for the
 // ids that it knows. For an unknown id, the leader either answers None after a linearizable read
 // or, if the inquiry poisons, writes a tombstone so that the shard can never vote yes on it.

@@ -17,7 +17,7 @@ const tooManyReads = "too many reads of the history are queued"
 // oldAmong returns the ids that may have to be looked up on disk. maybe is their ledger.State.Screen.
 func (r *Replica) oldAmong(ids []ledger.TransferID, maybe []bool) (old []ledger.TransferID) {
 	for i, id := range ids {
-		if maybe[i] && r.state.MayBeOld(id, 0) {
+		if maybe[i] && r.state.NeedsDisk(id) {
 			old = append(old, id)
 		}
 	}
@@ -25,7 +25,7 @@ func (r *Replica) oldAmong(ids []ledger.TransferID, maybe []bool) (old []ledger.
 }
 
 // afterLookups calls serve once it can look up some old ids without the disk, which is at once if
-// there are none. After a wait, it first admits the client's request m again.
+// there are none. After a wait, it first admits the request m again.
 func (r *Replica) afterLookups(c call, m wire.Message, old []ledger.TransferID, serve func()) {
 	if len(old) == 0 {
 		serve()

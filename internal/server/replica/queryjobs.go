@@ -6,6 +6,7 @@ import (
 
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // This file turns the view.Scan of a query into a job, and the job's result into replies.
@@ -123,11 +124,15 @@ func (r *Replica) setScan(j *job, s *view.Scan) {
 		if j.failure == nil {
 			j.failure = tryRead(r.options.Damage, func() { v, err = s.Answer(r.view()) })
 		}
-		if j.failure != nil {
+		switch {
+		case len(j.calls) == 0:
+		case j.failure != nil && isFoundingQuery(j.request):
+			r.conclude(j.origin, &serverapi.Finality{}, nil)
+		case j.failure != nil:
 			for _, c := range j.calls {
 				r.delay(c, j.failure)
 			}
-		} else if len(j.calls) > 0 {
+		default:
 			r.conclude(j.origin, v, err)
 		}
 	}

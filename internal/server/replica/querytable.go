@@ -24,7 +24,7 @@ var queryTable = byKind(
 	serves(query.AccountChanges, pageCost, noWait, view.Prefetching(view.WantChanges, (*view.View).AccountChanges)),
 	serves(query.Related, fixedCost, noWait, (*view.View).Related),
 
-	serves(query.Finality, fixedCost, awaitTime, (*view.View).Finality),
+	serves(query.Finality, fixedCost, awaitTime, view.Prefetching(view.WantOriginRows, (*view.View).Finality)),
 	serves(query.PastAccounts, pastAccountsCost, awaitPastAccounts, (*view.View).PastAccounts),
 	serves(query.PastTotals, fixedCost, noWait, (*view.View).PastTotals),
 	serves(query.Period, periodCost, awaitPeriod, (*view.View).Period),
@@ -34,7 +34,7 @@ var queryTable = byKind(
 	serves(query.AccountSearch, accountSearchCost, awaitAccountSearch, (*view.View).SearchAccounts),
 	serves(query.Ranking, rankingCost, awaitRanking, (*view.View).Ranking),
 
-	serves(query.Chart, chartCost, awaitTime, (*view.View).ChartCopy),
+	serves(query.Chart, chartCost, awaitTime, view.Prefetching(view.WantFoundingRow, (*view.View).ChartCopy)),
 	serves(query.TrialBalance, reportCost, noWait, (*view.View).TrialBalance),
 	serves(query.Journal, reportCost, noWait, (*view.View).Journal),
 	serves(query.Dated, datedCost, noWait, (*view.View).Dated),
@@ -95,8 +95,6 @@ func (r *Replica) query(c call, m *wire.QueryRequest, bill *bill) {
 	q := &pendingQuery{r: r, call: c, request: m, row: rowFor(m.Kind), bill: bill}
 	switch {
 	case !r.initialized(c):
-	case isFoundingQuery(m):
-		r.answerFounding(c, m)
 	case !m.Strong:
 		q.answer()
 	case r.leading(c):

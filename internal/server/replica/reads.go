@@ -213,7 +213,10 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account, answer func(*Re
 // found undecided has been posted since. Such a transfer stays pending in the view.
 func (r *Replica) noteUndecidedPosted(v *accountView, undecided []ledger.TransferID) {
 	for _, id := range undecided {
-		if o, _ := r.state.Lookup(id); o.State == ledger.Committed {
+		if r.state.IsPrepared(id) { // its vote may be on disk
+			continue
+		}
+		if o := r.finishedOutcome(id); o.State == ledger.Committed {
 			invariant.Sometimes("replica: a strong read left out what was undecided and is posted by now")
 		}
 	}

@@ -183,6 +183,7 @@ func New(o Options) (*Replica, error) {
 	if g := r.state.Genesis(); g != nil {
 		r.checkGenesis(g)
 		r.checkNames()
+		r.loadFoundingTimes()
 	}
 	r.publishRevoked()
 	var err error

@@ -24,7 +24,7 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	case *wire.InquireRequest:
 		c := call{server: uint32(from), request: m.Request}
 		if r.admit(c, m) {
-			r.answerOrDelay(c, func() { r.inquire(c, m) })
+			r.answerOrDelay(c, func() { r.inquireForShard(c, m) })
 		}
 	case *wire.TableRequest:
 		c := call{server: uint32(from), request: m.Request}

@@ -215,9 +215,10 @@ func (r *Replica) settledOutcomes(s *txn.Settlement) iter.Seq[ledger.Outcome] {
 	}
 }
 
-// finishedOutcome returns the outcome of a transfer that must have finished on this shard.
+// finishedOutcome returns the outcome of a transfer that must have finished on this shard. It does
+// not read the vote, which may be on disk.
 func (r *Replica) finishedOutcome(id ledger.TransferID) ledger.Outcome {
-	o, ok := r.state.Lookup(id)
+	o, ok := r.state.LookupNewest(id)
 	invariant.Check(ok && o.State != ledger.Prepared, "what was settled and not undecided is finished")
 	return o
 }

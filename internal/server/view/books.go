@@ -15,7 +15,7 @@ func (v *View) Chart() *serverapi.ChartCopy {
 	s := v.State
 	c := &serverapi.ChartCopy{
 		Bank: hex.EncodeToString(s.Genesis().Bank[:]), Level: s.Marks().Level,
-		FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(), FinalBeforeNs: s.FinalBeforeNs(), Rows: s.RowCount(),
+		FoundedNs: s.FoundedNs(), BookNs: s.BookNs(), FinalBeforeNs: s.FinalBeforeNs(), Rows: s.RowCount(),
 	}
 	c.Entries, c.TimesNs = s.EncodedChart()
 	c.Offsets = s.EncodedList(ledger.OffsetList)

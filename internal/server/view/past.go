@@ -32,11 +32,8 @@ func (v *View) Finality(m query.AtTime) (*serverapi.Finality, error) {
 	}
 	s := v.State
 	f := &serverapi.Finality{
-		Final: s.Final(atNs), Level: s.Marks().Level, FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(),
+		Final: s.Final(atNs), Level: s.Marks().Level, FoundedNs: s.FoundedNs(), SplitNs: s.SplitNs(), BookNs: s.BookNs(),
 		Rows: s.RowCount(), OldestVoteRow: s.OldestVoteRow(),
-	}
-	if origin, ok := s.Origin(); ok {
-		f.SplitNs = s.Rows(origin.Row, 1)[0].TimeNs
 	}
 	if id, ok := s.OldestPrepared(); ok {
 		f.OldestVote = id.String()

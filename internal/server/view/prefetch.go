@@ -43,6 +43,17 @@ func WantTransfer(_ *View, p *ledger.Prefetch, m query.ByID) {
 // WantRefunds says what View.Refunds reads.
 func WantRefunds(_ *View, p *ledger.Prefetch, m query.ByID) { p.Refunds(m.ID) }
 
+// WantFoundingRow says what View.ChartCopy reads if damage has kept the founding time out of memory.
+func WantFoundingRow(_ *View, p *ledger.Prefetch, _ query.AtTime) { p.Row(0) }
+
+// WantOriginRows is like WantFoundingRow for View.Finality, which also needs the time of the split.
+func WantOriginRows(v *View, p *ledger.Prefetch, _ query.AtTime) {
+	p.Row(0)
+	if origin, ok := v.State.Origin(); ok {
+		p.Row(origin.Row)
+	}
+}
+
 // WantMetadata says what View.Accounts reads.
 func WantMetadata(v *View, p *ledger.Prefetch, m query.AccountsArgs) {
 	list, _ := v.listed(m)

@@ -197,8 +197,8 @@ func (v *View) PaymentTotals(m query.TotalsArgs) (*Scan, error) {
 
 // hasPrepared reports whether a transfer that is still prepared could count in a query's totals.
 func (v *View) hasPrepared(q *serverapi.TotalsQuery) bool {
-	oldest := v.State.Rows(v.State.OldestVoteRow(), 1)
-	if len(oldest) == 0 || oldest[0].TimeNs >= q.Bounds[len(q.Bounds)-1] {
+	// While a transfer is prepared, FinalBeforeNs is the time of the oldest vote.
+	if v.State.PreparedCount() == 0 || v.State.FinalBeforeNs() >= q.Bounds[len(q.Bounds)-1] {
 		return false
 	}
 	return len(q.Accounts) == 0 || slices.ContainsFunc(q.Accounts, func(a uint64) bool { return v.State.HasPreparedOn(shard.Account(a)) })

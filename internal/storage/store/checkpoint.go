@@ -103,7 +103,7 @@ func (s *Store) lastJob() *Job {
 	j.compactsTable = c.compactsTable
 	j.rest = []pendingKeys{
 		s.settings.save(c.to.Rows),
-		s.refunds.save(),
+		s.refunds.save(s.history.Len()),
 		s.checkpointKeys(c.to, c.tail, c.frozen.Head()),
 	}
 	return j

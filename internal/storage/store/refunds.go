@@ -28,11 +28,16 @@ type refundIndex struct {
 	// unsaved has the keys that were added since the last checkpoint began. saving has those that
 	// the running checkpoint is writing to the table.
 	unsaved, saving map[ledger.TransferID][]uint64
+	// The keys of all rows from unsavedFrom on are in unsaved. Those from memoryFrom on are in one of
+	// the two maps. Only the Store's goroutine uses these fields.
+	unsavedFrom, memoryFrom uint64
 }
 
 // open attaches the index to a state that was just restored.
 func (x *refundIndex) open(table Table, path string, state *ledger.State) {
 	*x = refundIndex{table: table, path: path, unsaved: map[ledger.TransferID][]uint64{}}
+	x.unsavedFrom = state.RowCount()
+	x.memoryFrom = x.unsavedFrom
 	state.UseRefundIndex(x)
 }
 
@@ -41,11 +46,20 @@ func refundKey(k ledger.RefundKey) []byte {
 	return binary.BigEndian.AppendUint64(append(key, k.Payment[:]...), k.Position)
 }
 
+func (x *refundIndex) inMemory(payment ledger.TransferID) []uint64 {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return slices.Concat(x.saving[payment], x.unsaved[payment])
+}
+
+// Recent implements ledger.DiskRefundIndex.
+func (x *refundIndex) Recent(payment ledger.TransferID) (positions []uint64, from uint64) {
+	return x.inMemory(payment), x.memoryFrom
+}
+
 // Get implements ledger.RefundIndex.
 func (x *refundIndex) Get(payment ledger.TransferID) []uint64 {
-	x.mu.Lock()
-	positions := slices.Concat(x.saving[payment], x.unsaved[payment])
-	x.mu.Unlock()
+	positions := x.inMemory(payment)
 	from, to := refundKey(ledger.RefundKey{Payment: payment}), refundKey(ledger.RefundKey{Payment: payment, Position: 1<<64 - 1})
 	panicIfFailed(x.table.Scan(from, to, func(key, _ []byte) error {
 		if len(key) != refundKeySize {
@@ -64,10 +78,12 @@ func (x *refundIndex) Put(k ledger.RefundKey) {
 	x.unsaved[k.Payment] = append(x.unsaved[k.Payment], k.Position)
 }
 
-// save returns the new keys for a checkpoint. They may include keys of rows after it.
-func (x *refundIndex) save() pendingKeys {
+// save returns the new keys for a checkpoint. They may include keys of rows after it. rows is the
+// present length of the history.
+func (x *refundIndex) save(rows uint64) pendingKeys {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.unsavedFrom = rows
 	saving := x.unsaved
 	x.saving, x.unsaved = saving, map[ledger.TransferID][]uint64{}
 	return func(b *Batch) {
@@ -84,4 +100,5 @@ func (x *refundIndex) saved() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.saving = nil
+	x.memoryFrom = x.unsavedFrom
 }
