@@ -20,7 +20,7 @@ func (s *Status) SlowDiskWarnings() (warnings []string) {
 					v.Server, c.Cluster, time.Duration(v.StalledSyncMs)*time.Millisecond))
 			}
 			if v.StalledReadMs > 0 {
-				warnings = append(warnings, fmt.Sprintf("a read of the history or the id index of server %d of %s has stalled for %v: check its disk",
+				warnings = append(warnings, fmt.Sprintf("a read of the history, the id index or the search index of server %d of %s has stalled for %v: check its disk",
 					v.Server, c.Cluster, time.Duration(v.StalledReadMs)*time.Millisecond))
 			}
 		}

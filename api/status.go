@@ -80,7 +80,7 @@ type ServerStatus struct {
 	SlowSyncMs    int64 `json:"slow_sync_ms,omitempty" doc:"If the server's disk is slow, the median duration of its latest writes to the log, in milliseconds."`
 	StalledSyncMs int64 `json:"stalled_sync_ms,omitempty" doc:"If a write to the log has stalled within the last minute, its duration in milliseconds."`
 	// StalledReadMs is 0 on a healthy disk too.
-	StalledReadMs int64 `json:"stalled_read_ms,omitempty" doc:"If a read of the history or the id index has stalled within the last two minutes, its duration in milliseconds."`
+	StalledReadMs int64 `json:"stalled_read_ms,omitempty" doc:"If a read of the history, the id index or the search index has stalled within the last two minutes, its duration in milliseconds."`
 	// StateBytes estimates the memory that the cluster's accounts and holds take. As leader, the
 	// server refuses new ones beyond StateLimitBytes, unless that is 0.
 	StateBytes      uint64 `json:"state_bytes,omitempty" doc:"An estimate of the memory that the cluster's accounts and holds take."`

@@ -102,7 +102,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, server: 2}
             exp_annotations:
-              summary: "A read of the disk of server 2 has stalled for 7s. If the server still leads, statements, captures and refunds may fail. Check its disk."
+              summary: "A read of the disk of server 2 has stalled for 7s. If the server still leads, statements, searches, erasures, captures and refunds may fail. Check its disk."
       - eval_time: 2m
         alertname: RaftbankClientNotReady
         exp_alerts:

@@ -163,7 +163,7 @@ func Faults() []FaultInfo {
 		{string(faultBackups), "only if named: a backup begins every 400 ms, and some do not mark their cuts", false},
 		{string(faultRot), "with --rot, or if named: different blocks of the history are damaged on all replicas", false},
 		{string(faultSums), "with --books: the stored sums for reports are damaged, mixed up or outdated, on any server", false},
-		{string(faultSlowJobs), "only if named: some scans of the history take 0.5 to 4 s, or hang in one read", false},
+		{string(faultSlowJobs), "only if named: some jobs take 0.5 to 16 s, or hang in one read of the history or the search index", false},
 		{string(faultKeyFiles), "only if named: the list of revocations fills up, and servers start with new and old key files", false},
 		{string(faultSlowDisk), "only if named: every fsync of some servers takes 0.1 to 0.25 s, for 15 s at a time", false},
 	}

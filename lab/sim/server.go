@@ -82,6 +82,8 @@ type server struct {
 type process struct {
 	dir       *datadir.Dir
 	eventLoop *eventloop.Server
+	// searchReads has the hung reads of a search index. A simulated server has no real one.
+	searchReads *store.ReadWatch
 	// These are the event loop's current components, for the checkers. bootstrapper is nil once the
 	// server serves, and machine and intake are nil until then.
 	bootstrapper   *raftgroup.Bootstrapper
@@ -230,6 +232,7 @@ func (s *server) open() {
 	}
 	p, limits := &s.w.plan, s.w.plan.fetches.limits
 	limits.ScanBudget, limits.StateBytes = s.w.load.historians.scanBudget, s.stateBytes()
+	s.searchReads = new(store.ReadWatch)
 	s.eventLoop, err = eventloop.New(eventloop.Options{
 		Dir: s.dir, Replace: s.replacing, Random: s.rng.Uint64(),
 		Clock: eventloop.ClockOptions{LastsNs: jumpLastsUs * 1000, OffsetNs: s.savedOffsetNs},
@@ -241,6 +244,7 @@ func (s *server) open() {
 		Log:          raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
 		Checkpointer: store.CheckpointerOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes, PurgeTicks: p.purgeTicks},
 		Scrub:        s.scrubOptions(),
+		SearchReads:  s.searchReads,
 		Intake:       store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
 			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.traceOut != nil, Limits: limits,

@@ -18,14 +18,22 @@ func (s *server) jobUs() int64 {
 		return s.rng.between(0, 4*s.w.plan.fsyncUs)
 	}
 	s.w.countFault(faultSlowJobs)
-	return max(0, s.w.capAtFaultsEnd(s.w.now+s.rng.between(500*millisecond, 4*second))-s.w.now)
+	us := s.rng.between(500*millisecond, 4*second)
+	if s.rng.chance(0.05) { // long enough for a handover to a resting follower
+		us += 12 * second
+	}
+	return s.w.capAtFaultsEnd(s.w.now+us) - s.w.now
 }
 
-// beginHungRead lets half of the jobs that take over a second spend that time in a single read, so
-// that a leader may hand over. It returns nil for the others.
+// beginHungRead lets half of the jobs that take over a second spend that time in a single read of the
+// history or of the search index, so that a leader may hand over. It returns nil for the others.
 func (s *server) beginHungRead(jobUs int64) *store.Reads {
 	if jobUs <= second || !slices.Contains(s.w.o.Faults, string(faultSlowJobs)) || s.rng.chance(0.5) {
 		return nil
+	}
+	if s.rng.chance(0.3) {
+		s.w.count("bank", "hung reads of the search index", 1)
+		return s.searchReads.Begin()
 	}
 	s.w.count("bank", "hung reads", 1)
 	return s.eventLoop.Store().Reads().Begin()

@@ -28,5 +28,8 @@ func TestSeedsWithSlowJobs(t *testing.T) {
 	if totals["bank"]["hung reads"] == 0 {
 		t.Error("no read hung")
 	}
+	if totals["bank"]["hung reads of the search index"] == 0 {
+		t.Error("no read of the search index hung")
+	}
 	t.Log(totals["fault"], totals["past"])
 }

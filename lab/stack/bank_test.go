@@ -25,8 +25,9 @@ import (
 )
 
 const (
-	keyFile = "/bank/bank.key"
-	dataDir = "/bank/data"
+	keyFile   = "/bank/bank.key"
+	dataDir   = "/bank/data"
+	searchDir = dataDir + "/search"
 	// The nodes of the clients. Those of the servers are their ids.
 	firstClientServer memnet.Node = 101
 	operatorNode      memnet.Node = 199
@@ -57,12 +58,11 @@ type bank struct {
 
 // A server is one server's disk, and its process if it is running.
 type server struct {
-	disk      *vfs.MemFS
-	syncTime  atomic.Int64 // of its log, as a time.Duration
-	readTime  atomic.Int64 // of its history
-	badOffset atomic.Int64 // see setBadOffset
-	monitor   *daemon.Monitor
-	stop      context.CancelFunc
+	disk *vfs.MemFS
+	delays
+	searchBytes int64 // the memory of its search index from the next start on, or 0 for the default
+	monitor     *daemon.Monitor
+	stop        context.CancelFunc
 }
 
 // newBank starts a bank, and returns when it is idle and every connection is open. It must be called
@@ -151,7 +151,8 @@ func (b *bank) start(node memnet.Node) {
 		Logger:  slog.New(slog.DiscardHandler),
 		Storage: daemon.Storage{SegmentSize: 1 << 18, CheckpointSize: 1 << 16, IndexWindow: 1 << 10, FilterBytes: 1 << 20},
 	}
-	disk, port := slowDisk{s.disk, &s.syncTime, &s.readTime, &s.badOffset}, b.newPort(node)
+	options.Storage.SearchBytes = s.searchBytes
+	disk, port := slowDisk{s.disk, &s.delays}, b.newPort(node)
 	b.processes.Go(func() {
 		err := daemon.RunOn(ctx, options, disk, port)
 		if ctx.Err() == nil {

@@ -187,6 +187,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 		Log:          raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
 		Checkpointer: store.CheckpointerOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
 		Scrub:        n.scrubOptions(),
+		SearchReads:  &n.search.reads,
 		Replica: replica.Options{
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),

@@ -203,7 +203,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("format_level", "Format level of the cluster's log. It is raised by raftbank upgrade finish.", float64(f.Marks.Level))
 	s.counter("log_written_bytes_total", "Bytes written to the log.", float64(f.written))
 	s.gauge("longest_turn_seconds", "Longest turn of the event loop in the last two minutes, including its write to the log. All requests wait during a turn.", f.longestTurn.Seconds())
-	s.gauge("stalled_read_seconds", "Duration of a read of the history or the id index that has taken at least 2 seconds within the last two minutes, or 0.", float64(f.StalledReadMs)/1000)
+	s.gauge("stalled_read_seconds", "Duration of a read of the history, the id index or the search index that has taken at least 2 seconds within the last two minutes, or 0.", float64(f.StalledReadMs)/1000)
 	for name, n := range f.Throttled {
 		s.counter("throttled_total", "Requests that were delayed or refused because a quota, or their token's share of it, was used up.", float64(n), "quota", name)
 	}

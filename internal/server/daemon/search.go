@@ -5,6 +5,7 @@ import (
 
 	"raftbank/internal/server/replica"
 	"raftbank/internal/server/search"
+	"raftbank/internal/storage/store"
 )
 
 // DefaultSearchBytes is the default of Storage.SearchBytes.
@@ -23,6 +24,7 @@ const (
 // uses it.
 type indexFeed struct {
 	index *search.Index
+	reads store.ReadWatch // of the index's files
 	// updating is the replica that is running an update job, or nil. It is not just a flag because
 	// a replica that is replaced may drop its job without calling back.
 	updating  *replica.Replica
@@ -31,7 +33,7 @@ type indexFeed struct {
 
 func (n *node) openSearch(fs vfs.FS) {
 	n.search.index = search.Open(search.Options{
-		FS: fs, Dir: n.dir.File(searchDir), Identity: n.dir.Identity().AppendTo(nil),
+		FS: n.search.reads.Watch(fs), Dir: n.dir.File(searchDir), Identity: n.dir.Identity().AppendTo(nil),
 		MemoryBytes: n.o.Storage.SearchBytes, Logger: n.o.Logger,
 	})
 }

@@ -83,6 +83,8 @@ type Options struct {
 	Intake       store.IntakeOptions
 	Replica      replica.Options // Server, Topology and Keys are required
 	Scrub        *ScrubOptions   // nil disables the scrub
+	// SearchReads watches the files of the search index, and the server advances it. It may be nil.
+	SearchReads *store.ReadWatch
 }
 
 // Server is one run of a server, from its start until it stops or fails.

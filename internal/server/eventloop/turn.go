@@ -82,7 +82,7 @@ func (s *Server) Tick() error {
 		return nil
 	}
 	s.replica.Group.SetRepairing(s.Repairs().Repairing > 0)
-	s.replica.Group.SetLongestRead(s.store.Reads().LongestTicks())
+	s.tickReads()
 	s.replica.Tick()
 	s.store.Tick()
 	// This comes before the scrub begins its next step, during which a purge has to wait.
@@ -107,6 +107,18 @@ func (s *Server) Tick() error {
 		return fmt.Errorf("mark the idle log: %w", err)
 	}
 	return nil
+}
+
+// tickReads reports the oldest open read of the disk to the replica, which hands over if it hangs.
+func (s *Server) tickReads() {
+	ticks, files := s.store.Reads().LongestTicks(), "history or id index"
+	if search := s.o.SearchReads; search != nil {
+		if longest := search.LongestTicks(); longest > ticks {
+			ticks, files = longest, "search index"
+		}
+		search.Tick()
+	}
+	s.replica.Group.SetLongestRead(ticks, files)
 }
 
 // tickPurge advances the removal of erased text from the files that an erasure does not rewrite.

@@ -36,6 +36,9 @@ const (
 	// maxFitLag is the number of committed entries that a fit server may still have to store, and
 	// also the number that it may still have to apply.
 	maxFitLag = 256
+	// restingReport is the report of a server that is unfit only because it rests. It is negative as
+	// an int64, which 0.10.0 reads as not fit.
+	restingReport uint64 = 1 << 63
 )
 
 // fitness is what a replica knows about which servers should lead.
@@ -55,23 +58,32 @@ type fitness struct {
 
 // fitReport is what a follower reports about itself in each heartbeat response.
 type fitReport struct {
-	fit    bool
-	syncNs int64  // 0 if not measured
-	at     uint64 // tick of arrival
+	fit     bool
+	resting bool   // it would be fit otherwise
+	syncNs  int64  // 0 if not measured
+	at      uint64 // tick of arrival
 }
 
-// selfFit reports whether this server knows of no reason why it should not lead.
-func (g *Group) selfFit() bool {
+// resting reports whether this server has recently handed over because of its disk.
+func (g *Group) resting() bool { return g.now < g.fitness.restUntil }
+
+// healthy reports whether this server knows of no reason why it should not lead, apart from a rest.
+func (g *Group) healthy() bool {
 	f := &g.fitness
 	current := g.disk.lastApplied().Index+maxFitLag >= g.commit()
 	diskWorks := !f.damaged && !f.syncs.slow && !f.hungRead.open
-	return current && !g.LogInDoubt() && diskWorks && g.now >= f.restUntil && g.OwnAlarm() == ""
+	return current && !g.LogInDoubt() && diskWorks && g.OwnAlarm() == ""
 }
 
 // addFitReport adds this server's report to a heartbeat response. It uses RejectHint, which Raft
-// ignores in that message. 0 means not fit, and any other value is the duration of a sync plus 1.
+// ignores in that message. 0 and restingReport mean not fit, and any other value is the duration of a
+// sync plus 1.
 func (g *Group) addFitReport(m *raftpb.Message) {
-	if m.GetType() != raftpb.MsgHeartbeatResp || !g.selfFit() {
+	if m.GetType() != raftpb.MsgHeartbeatResp || !g.healthy() {
+		return
+	}
+	if g.resting() {
+		m.RejectHint = new(restingReport)
 		return
 	}
 	s := &g.fitness.syncs
@@ -88,7 +100,9 @@ func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
 		return
 	}
 	value := int64(m.GetRejectHint())
-	g.fitness.reports[from] = fitReport{fit: value > 0, syncNs: max(value, 1) - 1, at: g.now}
+	g.fitness.reports[from] = fitReport{
+		fit: value > 0, resting: m.GetRejectHint() == restingReport, syncNs: max(value, 1) - 1, at: g.now,
+	}
 }
 
 // FitToLead reports whether a server is a voter that is up to date, has no alarm, damage or slow disk,
@@ -96,10 +110,19 @@ func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
 func (g *Group) FitToLead(s shard.ServerID) bool {
 	id, voter := g.members.of(s)
 	if id == g.id {
-		return voter && g.selfFit()
+		return voter && g.healthy() && !g.resting()
 	}
-	r := g.fitness.reports[s]
-	if !voter || !g.IsLeader() || !r.fit || g.now-r.at > ElectionTicks {
+	return g.fitness.reports[s].fit && g.keepsUp(s)
+}
+
+// onlyRests reports whether a follower would be fit to lead if it did not rest.
+func (g *Group) onlyRests(s shard.ServerID) bool { return g.fitness.reports[s].resting && g.keepsUp(s) }
+
+// keepsUp reports whether a follower of this leader is a voter that is up to date, and whose report
+// is recent.
+func (g *Group) keepsUp(s shard.ServerID) bool {
+	id, voter := g.members.of(s)
+	if !voter || !g.IsLeader() || g.now-g.fitness.reports[s].at > ElectionTicks {
 		return false
 	}
 	pr := g.progress(id)
@@ -179,19 +202,19 @@ func (g *Group) SetDamaged(damaged bool) { g.fitness.damaged = damaged }
 
 func (g *Group) yieldIfDamaged() {
 	if g.fitness.damaged {
-		g.yieldToFitFollower("handing over leadership to a server without damage")
+		g.yieldToFollower(g.FitToLead, "handing over leadership to a server without damage")
 	}
 }
 
-// yieldToFitFollower starts a handover and logs the event, unless it is too early for another attempt
-// or no follower is fit. It reports whether it did. This server must not be fit itself.
-func (g *Group) yieldToFitFollower(event string) bool {
+// yieldToFollower starts a handover and logs the event, unless it is too early for another attempt or
+// no follower is suitable. It reports whether it did. This server must not be suitable itself.
+func (g *Group) yieldToFollower(suitable func(shard.ServerID) bool, event string) bool {
 	f := &g.fitness
 	if g.now < f.retryAt || g.node.BasicStatus().LeadTransferee != raft.None {
 		return false
 	}
 	for _, id := range g.members.current.Voters {
-		if g.FitToLead(ServerOf(id)) {
+		if suitable(ServerOf(id)) {
 			f.retryAt = g.now + retryDamagedTicks
 			g.out.Event(LevelWarn, event, "to", uint64(ServerOf(id)))
 			g.node.TransferLeader(id)

@@ -113,6 +113,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		g.peers.remember(msg, g.commit())
 		g.members.noteBacking(msg)
 		g.noteFitReport(from, msg)
+		g.noteLastResort(msg)
 		if msg.GetType() == raftpb.MsgApp {
 			g.leaderCommit = max(g.leaderCommit, msg.GetCommit())
 		}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 
@@ -8,10 +9,11 @@ import (
 )
 
 // ReadWatch finds reads of the disk that hang. It times each read, not the work that makes it, so a
-// disk that is only saturated shows no long ones. Any goroutine may call Begin, and only the Store's
-// goroutine the other methods. The zero value is ready to use.
+// disk that is only saturated shows no long ones. Any goroutine may call Begin and Watch, and only
+// one the other methods. The zero value is ready to use.
 type ReadWatch struct {
 	current atomic.Pointer[Reads]
+	first   Reads    // those before the first tick
 	earlier []*Reads // oldest first; those of the last tick, and those that are still open
 	now     uint64
 }
@@ -28,10 +30,8 @@ func (w *ReadWatch) Begin() *Reads {
 	if w == nil {
 		return nil
 	}
-	r := w.current.Load()
-	if r != nil {
-		r.open.Add(1)
-	}
+	r := cmp.Or(w.current.Load(), &w.first)
+	r.open.Add(1)
 	return r
 }
 
@@ -42,14 +42,13 @@ func (r *Reads) End() {
 	}
 }
 
-// tick advances the time. Reads before the first tick are not watched.
-func (w *ReadWatch) tick() {
+// Tick advances the time.
+func (w *ReadWatch) Tick() {
 	// The last tick's counter stays even if it is 0, because Begin may be about to raise it.
 	w.earlier = slices.DeleteFunc(w.earlier, func(r *Reads) bool { return r.open.Load() == 0 })
 	w.now++
-	if last := w.current.Swap(&Reads{tick: w.now}); last != nil {
-		w.earlier = append(w.earlier, last)
-	}
+	last := w.current.Swap(&Reads{tick: w.now})
+	w.earlier = append(w.earlier, cmp.Or(last, &w.first))
 }
 
 // LongestTicks returns for how many ticks the oldest open read has lasted, or 0 if there is none.
@@ -62,7 +61,9 @@ func (w *ReadWatch) LongestTicks() uint64 {
 	return 0
 }
 
-// watchedFS reports the reads of the files that it opens to a ReadWatch.
+// Watch returns a file system that reports the reads of the files that it opens with Open.
+func (w *ReadWatch) Watch(fs vfs.FS) vfs.FS { return watchedFS{fs, w} }
+
 type watchedFS struct {
 	vfs.FS
 	reads *ReadWatch
@@ -85,11 +86,17 @@ type watchedFile struct {
 	reads *ReadWatch
 }
 
+// Read implements io.Reader.
+func (f watchedFile) Read(b []byte) (int, error) {
+	defer f.reads.Begin().End()
+	return f.File.Read(b)
+}
+
 // ReadAt implements io.ReaderAt.
 func (f watchedFile) ReadAt(b []byte, offset int64) (int, error) {
 	defer f.reads.Begin().End()
 	return f.File.ReadAt(b, offset)
 }
 
-// Reads returns the watch over the reads of the history and the id index. Tick advances it.
+// Reads returns the watch over the reads of the history and the id index. Store.Tick advances it.
 func (s *Store) Reads() *ReadWatch { return &s.reads }

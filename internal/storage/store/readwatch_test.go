@@ -13,12 +13,12 @@ import (
 
 func TestWatchTimesSingleReads(t *testing.T) {
 	var w ReadWatch
-	w.tick()
+	w.Tick()
 
 	// Some read is open all the time, but none for longer than two ticks.
 	last := w.Begin()
 	for range 10 {
-		w.tick()
+		w.Tick()
 		next := w.Begin()
 		last.End()
 		last = next
@@ -27,7 +27,7 @@ func TestWatchTimesSingleReads(t *testing.T) {
 
 	// The last read stays open, while others come and go.
 	for range 50 {
-		w.tick()
+		w.Tick()
 		w.Begin().End()
 	}
 	require.Equal(t, uint64(50), w.LongestTicks())
@@ -53,7 +53,7 @@ func TestReadsOfTheIDIndexAreWatched(t *testing.T) {
 	require.NoError(t, db.Flush())
 
 	// A lookup hangs for three ticks.
-	s.reads.tick()
+	s.reads.Tick()
 	armed.Store(true)
 	done := make(chan struct{})
 	go func() {
@@ -64,7 +64,7 @@ func TestReadsOfTheIDIndexAreWatched(t *testing.T) {
 	}()
 	<-reached
 	for range 3 {
-		s.reads.tick()
+		s.reads.Tick()
 	}
 	longest := s.Reads().LongestTicks()
 	close(resume)

@@ -135,7 +135,7 @@ func openTables(d *datadir.Dir, generation uint64, o Options) (*Store, error) {
 	}
 	open := o.Table
 	if open == nil {
-		open = func(path string) (Table, error) { return OpenPebble(watchedFS{d.FS(), &s.reads}, path, o.Pebble) }
+		open = func(path string) (Table, error) { return OpenPebble(s.reads.Watch(d.FS()), path, o.Pebble) }
 	}
 	var err error
 	s.table, err = open(d.FS().PathJoin(s.path, indexName))
@@ -322,7 +322,7 @@ func (s *Store) Last() Checkpoint { return s.last }
 // that the index of account settings lacks. It must not be called before State. The last two tasks
 // wait for damaged blocks to be repaired. Health reports their other failures.
 func (s *Store) Tick() {
-	s.reads.tick()
+	s.reads.Tick()
 	s.tickFilter()
 	s.settings.tick(s.history.damage)
 	s.packer.tick()

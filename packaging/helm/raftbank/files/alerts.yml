@@ -187,7 +187,7 @@ groups:
         expr: raftbank_server_stalled_read_seconds > 0
         labels: {severity: ticket}
         annotations:
-          summary: "A read of the disk of server {{ $labels.server }} has stalled for {{ $value | humanizeDuration }}. If the server still leads, statements, captures and refunds may fail. Check its disk."
+          summary: "A read of the disk of server {{ $labels.server }} has stalled for {{ $value | humanizeDuration }}. If the server still leads, statements, searches, erasures, captures and refunds may fail. Check its disk."
 
       - alert: RaftbankClockOff
         expr: abs(raftbank_server_clock_ahead_seconds) > 1

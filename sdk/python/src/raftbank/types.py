@@ -1824,8 +1824,8 @@ class ServerStatus(TypedDict):
     slow_sync_ms: NotRequired[int]
     # The unfinished split, as this server knows it.
     split: NotRequired[SplitStatus]
-    # If a read of the history or the id index has stalled within the last two minutes, its
-    # duration in milliseconds.
+    # If a read of the history, the id index or the search index has stalled within the last two
+    # minutes, its duration in milliseconds.
     stalled_read_ms: NotRequired[int]
     # If a write to the log has stalled within the last minute, its duration in milliseconds.
     stalled_sync_ms: NotRequired[int]

@@ -1777,7 +1777,7 @@ interface components {
             split?: components["schemas"]["SplitStatus"];
             /**
              * Format: int64
-             * @description If a read of the history or the id index has stalled within the last two minutes, its duration in milliseconds.
+             * @description If a read of the history, the id index or the search index has stalled within the last two minutes, its duration in milliseconds.
              */
             stalled_read_ms?: number;
             /**
