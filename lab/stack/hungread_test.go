@@ -117,10 +117,16 @@ func TestSaturatedDiskCausesNoHandover(t *testing.T) {
 
 func TestPaymentsGoOnWhileAllReadsOfTheHistoryHang(t *testing.T) {
 	withBank(t, 1, func(t *testing.T, b *bank) {
-		// After a restart, the first row is in no cache.
+		// The servers restart, and no client connects to them before the reads hang.
 		b.age(100)
+		for _, node := range b.serversOf(1) {
+			for _, from := range []memnet.Node{operatorNode, b.fronts[0].node, b.fronts[1].node} {
+				b.network.Refuse(from, node)
+			}
+		}
 		b.restartAll()
 		b.setReadTime(hang, b.serversOf(1)...)
+		b.network.Heal()
 		defer b.setReadTime(0, b.serversOf(1)...)
 		defer b.fronts[0].keepRetryingBadBlock()()
 

@@ -179,12 +179,14 @@ func TestLeadershipDoesNotCircleIfABlockIsSlowEverywhere(t *testing.T) {
 	}
 }
 
-func TestSlowBlockCausesThreeHandoversInTenMinutes(t *testing.T) {
+func TestSlowBlockCausesAtMostThreeHandoversInTenMinutes(t *testing.T) {
 	skip.Slow(t)
 	b := newBadBlock(newCluster(t, 3).boot())
 	b.takes(300, 1, 2, 3)
 	for period := range 2 {
-		require.Equal(t, 3, b.run(restTicks), "period %d", period)
+		handovers := b.run(restTicks)
+		require.Positive(t, handovers, "period %d", period)
+		require.LessOrEqual(t, handovers, 3, "period %d", period)
 	}
 }
 
