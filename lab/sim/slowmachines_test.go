@@ -100,3 +100,26 @@ func TestScenarioPaymentsContinueOnSlowMachines(t *testing.T) {
 		})
 	}
 }
+
+// As in a rolling upgrade, the fast follower goes down.
+func TestScenarioLeaderStaysBesideASlowFollower(t *testing.T) {
+	b := newSteadyBank(t, millisecond)
+	leader, slow := b.leader(1), b.follower(1)
+	term := leader.machine.Group.Term()
+	slowDown(2*second, slow)
+	b.requirePayment(1, 1)
+	b.runFor(5 * second)
+
+	// Each payment now waits for the slow follower.
+	for _, s := range b.serversOf(1) {
+		if s != leader && s != slow {
+			b.kill(s)
+		}
+	}
+	b.requirePayment(1, 1)
+	b.requirePayment(1, 1)
+	require.Equal(t, term, b.leader(1).machine.Group.Term())
+
+	slowDown(0, slow)
+	b.finish()
+}

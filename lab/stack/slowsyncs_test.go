@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/network/keys"
 	"raftbank/lab/fixtures/memnet"
 )
 
@@ -119,4 +120,24 @@ func TestFailoverIsFastAfterAFollowerHasStalled(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A leader that waits for a slow follower stays for seconds after it has been replaced.
+func TestCutOffLeaderDoesNotVouchForATokenAfterAFollowerHasStalled(t *testing.T) {
+	withBank(t, 1, func(t *testing.T, b *bank) {
+		front, leader := b.fronts[0], b.leader(1)
+		stolen, claims := b.newToken(keys.Transfer)
+		b.stall(b.followers(1)[0])
+
+		// The client server reaches only the old leader, and the operator the new one.
+		b.isolate(front.node, leader)
+		pass(2500 * time.Millisecond)
+		require.NoError(t, b.operator.RevokeToken(t.Context(), claims.ID, claims.Until))
+		for range revocationLimit / time.Second {
+			_, _ = front.client.Verify(stolen) // it renews the list when that is due
+			pass(time.Second)
+		}
+		_, err := front.client.Verify(stolen)
+		require.Error(t, err)
+	})
 }

@@ -19,7 +19,7 @@ const (
 	ListBehind    ListStage = iota // the server waits for its cluster, or catches up with it
 	ListReplaying                  // it has not yet applied its own log
 	ListCaughtUp                   // it has all from before its start, and applies the later ones
-	ListComplete                   // it leads, and has applied an entry of its own term
+	ListComplete                   // it leads a majority, and has applied an entry of its own term
 )
 
 // ListMaxAge is how long ListComplete is believed. A leader that was suspended for longer may have

@@ -58,7 +58,8 @@ func (w *listWatch) assess(s *eventloop.Server) transport.ListState {
 	g := r.Group
 	next.Leader = g.Leader()
 	switch {
-	case g.IsLeader() && g.OwnTermApplied():
+	// A leader that waits for a slow follower may have been replaced long before it steps down.
+	case g.IsLeader() && g.OwnTermApplied() && g.HearsMajority(2*raftgroup.ElectionTicks):
 		next.Stage = transport.ListComplete
 	case g.Replaying():
 		next.Stage = transport.ListReplaying

@@ -66,7 +66,7 @@
 //   - Detecting lost data within a cluster: contradicts in alarm.go.
 //   - Sending several parts of a checkpoint at once: ask in stream.go.
 //   - Rejecting requests when a disk is nearly full: OutOfSpace in disk.go.
-//   - Extending Raft's timeouts on slow machines: stride in patience.go.
+//   - Extending Raft's timeouts on slow machines: waiting in patience.go.
 //   - Deciding whether a server is fit to lead: FitToLead in fitness.go.
 //   - Deciding when a slow leader hands over: compareDisks in fitness.go.
 //   - Handing over while a read of the disk hangs: yieldIfReadHangs in hungread.go.

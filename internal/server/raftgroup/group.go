@@ -107,6 +107,7 @@ type Group struct {
 	disks      disks
 	fitness    fitness
 	slowVoters slowVoters
+	campaign   campaign
 }
 
 // New returns a Group that continues from o.Log and o.State. The Group adds its messages, writes
@@ -275,8 +276,9 @@ func (g *Group) Turn(apply func(Entry)) {
 	rd := g.node.Ready()
 	g.ready = &rd
 	g.noteRoleChange(rd.SoftState)
+	silent := len(rd.Messages) > 0 && g.mayBeDeaf()
 	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool {
-		return sendableBeforeWrite(m.GetType()) && !g.appends.isDuplicate(m) && !g.appends.delay(m)
+		return sendableBeforeWrite(m.GetType()) && !silent && !g.appends.isDuplicate(m) && !g.appends.delay(m)
 	})
 	if len(rd.Entries) > 0 {
 		// These entries may overwrite a conflicting suffix, which then no longer counts.

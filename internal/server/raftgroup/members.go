@@ -28,11 +28,13 @@ type members struct {
 	all     []uint64 // voters and learners
 	// heard has the tick of each member's last raft message.
 	heard map[uint64]uint64
-	// answered has the tick of each member's last response to an append or a heartbeat, and
+	// answered has the tick of each member's last vote or response to an append or a heartbeat, and
 	// leaderHeardAt that of the last append or heartbeat from any member. Unlike heard, they ignore
 	// the pre-votes that a server keeps sending while it receives nothing.
 	answered      map[uint64]uint64
 	leaderHeardAt uint64
+	// votingUntil is the tick until which pre-votes are ignored, after a request for a vote.
+	votingUntil uint64
 	// verified has the raft ids that have named the same founders in a probe reply. Their messages
 	// are accepted even if they are not in current, because this replica may not have applied the
 	// change that added them.
@@ -106,13 +108,16 @@ func (g *Group) HearsMajority(ticks uint64) bool {
 }
 
 // votersHeard counts this server and the other voters that have sent a message within ticks.
-func (m *members) votersHeard(ticks uint64) (heard int) {
+func (m *members) votersHeard(ticks uint64) int { return m.votersWithin(m.heard, ticks) }
+
+// votersWithin counts this server and the other voters whose tick in last is at most ticks ago.
+func (m *members) votersWithin(last map[uint64]uint64, ticks uint64) (n int) {
 	for _, id := range m.current.Voters {
-		if at, ok := m.heard[id]; id == m.id || ok && m.now-at <= ticks {
-			heard++
+		if at, ok := last[id]; id == m.id || ok && m.now-at <= ticks {
+			n++
 		}
 	}
-	return heard
+	return n
 }
 
 // noteContact records a message between a leader and a follower.
@@ -123,24 +128,6 @@ func (m *members) noteContact(msg *raftpb.Message) {
 	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
 		m.answered[msg.GetFrom()] = m.now
 	}
-}
-
-// majorityAnsweredAt returns the latest tick since which a majority of the voters has answered, or 0
-// if there is none. This server always counts, and the member except never does.
-func (m *members) majorityAnsweredAt(except uint64) uint64 {
-	ticks := make([]uint64, 0, 8) // with a constant capacity, it needs no allocation
-	for _, id := range m.current.Voters {
-		switch id {
-		case m.id:
-			ticks = append(ticks, m.now)
-		case except:
-			ticks = append(ticks, 0)
-		default:
-			ticks = append(ticks, m.answered[id])
-		}
-	}
-	slices.Sort(ticks)
-	return ticks[(len(ticks)-1)/2]
 }
 
 // others returns the servers of the other members. A server that is awaiting its SPLIT may not have

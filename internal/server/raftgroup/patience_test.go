@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/shard"
@@ -49,8 +48,6 @@ func (c *cluster) tickWithout(blocked shard.ServerID, ticks int) {
 	}
 }
 
-func (c *cluster) leaderStride() uint64 { return c.members[c.leader()].stride(raft.StateLeader) }
-
 // needFollower kills followers until the majority needs all others, and returns one of those.
 func (c *cluster) needFollower() shard.ServerID {
 	followers := c.followers()
@@ -60,33 +57,81 @@ func (c *cluster) needFollower() shard.ServerID {
 	return followers[0]
 }
 
-func (c *cluster) followers() []shard.ServerID {
-	return slices.DeleteFunc(c.up(), func(s shard.ServerID) bool { return s == c.leader() })
+func (c *cluster) followers() []shard.ServerID { return c.others(c.leader()) }
+
+func (c *cluster) others(than shard.ServerID) []shard.ServerID {
+	return slices.DeleteFunc(c.up(), func(s shard.ServerID) bool { return s == than })
 }
 
 // toleratedTicks is the longest silence after which no leader steps down.
 const toleratedTicks = ElectionTicks - 1
 
-func TestLeaderWaitsForASlowFollowerAndKeepsItsHeartbeats(t *testing.T) {
+// stallTicks is the length of a follower's stall: 3 s.
+const stallTicks = 3 * secondTicks
+
+func TestLeaderWithoutAMajorityStepsDown(t *testing.T) {
+	for name, x := range map[string]struct{ stallTicks, waitTicks int }{
+		"no follower was slow":   {0, 0},
+		"a follower has stalled": {secondTicks, waitSyncs * secondTicks},
+		"the wait has a limit":   {maxWaitTicks, maxWaitTicks},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 3).boot()
+			leader := c.members[c.leader()]
+			c.slowWrite(c.followers()[0], x.stallTicks)
+
+			c.cut[c.leader()] = true
+			c.tick(x.waitTicks)
+			require.True(t, leader.IsLeader())
+			c.tick(2 * ElectionTicks)
+			require.False(t, leader.IsLeader())
+		})
+	}
+}
+
+func TestSilentLeaderResumesAfterAPartition(t *testing.T) {
 	c := newCluster(t, 3).boot()
 	leader := c.members[c.leader()]
-	slow := c.needFollower()
-	c.slowWrite(slow, toleratedTicks)
-	c.slowWrite(slow, secondTicks)
+	c.slowWrite(c.followers()[0], stallTicks)
+	follower := c.needFollower()
+	term := leader.Term()
 
-	// Every tick still has a heartbeat, although no follower answers for two seconds.
-	for range 2 * secondTicks {
-		leader.Tick()
-		leader.Turn(leader.apply)
-		require.True(t, c.sendsType(leader.output.Take(), raftpb.MsgHeartbeat))
-		leader.Persisted(leader.apply)
-		leader.output.Take()
+	// The follower has no heartbeat to answer, and the entry is never sent.
+	c.cut[follower] = true
+	c.tick(2 * ElectionTicks)
+	require.NoError(t, leader.Propose([]byte("held back")))
+	c.settle()
+	delete(c.cut, follower)
+
+	c.tick(2*ElectionTicks + 2)
+	require.Contains(t, leader.data, "held back")
+	require.Equal(t, term, leader.Term())
+}
+
+func TestEntriesOfADeafLeaderDoNotKeepItsFollowers(t *testing.T) {
+	c := newCluster(t, 3).boot()
+	deaf := c.leader()
+	c.slowWrite(c.followers()[0], stallTicks)
+	c.drop = func(e envelope) bool { return e.to == deaf }
+	term := c.members[deaf].Term()
+
+	for range 4 * ElectionTicks {
+		require.NoError(t, c.members[deaf].Propose([]byte("unconfirmed")))
+		c.tick(1)
 	}
+	require.Greater(t, c.members[c.others(deaf)[0]].Term(), term)
+}
 
-	// A leader without a majority steps down in the end.
-	c.cut[c.leader()] = true
-	c.tick(2 * maxStride * ElectionTicks)
-	require.False(t, leader.IsLeader())
+func TestHandoverToADeadFollowerEnds(t *testing.T) {
+	c := newCluster(t, 3).boot()
+	leader, followers := c.members[c.leader()], c.followers()
+	c.slowWrite(followers[0], secondTicks)
+	successor := c.members[followers[1]].id
+	c.kill(followers[1])
+
+	leader.node.TransferLeader(successor)
+	c.tick(waitSyncs*secondTicks + ElectionTicks)
+	c.commit()
 }
 
 func TestPatienceLastsAsLongAsTheSlowness(t *testing.T) {
@@ -99,20 +144,20 @@ func TestPatienceLastsAsLongAsTheSlowness(t *testing.T) {
 	}
 	write(toleratedTicks)
 
-	// Slow writes keep the stride, and so does a minute without writes.
+	// Slow writes keep the estimate, and so does a minute without writes.
 	for range 30 {
 		write(secondTicks)
-		require.EqualValues(t, 6, c.leaderStride())
+		require.EqualValues(t, secondTicks, leader.slowVoters.silentTicks)
 	}
 	c.tick(60 * secondTicks)
-	require.EqualValues(t, 6, c.leaderStride())
+	require.EqualValues(t, secondTicks, leader.slowVoters.silentTicks)
 
 	// Half a minute of fast writes ends it.
 	for range 30 {
 		write(0)
 		c.tick(secondTicks)
 	}
-	require.EqualValues(t, 1, c.leaderStride())
+	require.LessOrEqual(t, waitSyncs*leader.slowVoters.silentTicks, uint64(ElectionTicks))
 }
 
 func TestAbsenceIsNotSlowness(t *testing.T) {
@@ -140,91 +185,7 @@ func TestAbsenceIsNotSlowness(t *testing.T) {
 			c.commit()
 			c.tick(5)
 			c.wantAppliedOnce()
-			require.EqualValues(t, 1, leader.stride(raft.StateLeader))
-		})
-	}
-}
-
-// stallTicks is the length of a follower's stall: 3 s.
-const stallTicks = 3 * secondTicks
-
-func TestLeaderWaitsOnlyForAFollowerThatItsMajorityNeeds(t *testing.T) {
-	for name, x := range map[string]struct {
-		servers, dead int
-		wantStride    uint64
-	}{
-		"all three are up":     {3, 0, 1},
-		"one of three is dead": {3, 1, maxStride},
-		"one of five is dead":  {5, 1, 1},
-		"two of five are dead": {5, 2, maxStride},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, x.servers).boot()
-			leader, followers := c.members[c.leader()], c.followers()
-			for _, s := range followers[1:][:x.dead] {
-				c.kill(s)
-			}
-			c.slowWrite(followers[0], stallTicks)
-			require.Equal(t, x.wantStride, leader.stride(raft.StateLeader))
-		})
-	}
-}
-
-// In a busy cluster, the late response also covers entries that are too new to be committed.
-func TestStalledFollowerIsNotNeededForBeingFirstWithTheNewestEntry(t *testing.T) {
-	c := newCluster(t, 3).boot()
-	leader, followers := c.members[c.leader()], c.followers()
-	c.block(followers[0], func() {
-		c.commit()
-		c.tickWithout(followers[0], stallTicks)
-	})
-	c.block(followers[1], c.commit)
-	require.EqualValues(t, 1, leader.stride(raft.StateLeader))
-}
-
-func TestPreVotesOfADeafFollowerDoNotHideASlowOne(t *testing.T) {
-	c := newCluster(t, 3).boot()
-	leader, followers := c.members[c.leader()], c.followers()
-	slow, deaf := followers[0], followers[1]
-	c.block(slow, func() {
-		hold := c.drop
-		c.drop = func(e envelope) bool { return hold(e) || e.to == deaf }
-		require.NoError(t, leader.Propose([]byte("slow")))
-		c.settle()
-		for range toleratedTicks {
-			require.NoError(t, c.members[deaf].node.Campaign())
-			c.tickWithout(slow, 1)
-		}
-	})
-	c.settle()
-	require.EqualValues(t, 3, leader.stride(raft.StateLeader))
-}
-
-func TestStallsOfOneFollowerDoNotDelayAFailover(t *testing.T) {
-	// A follower campaigns within two timeouts. It needs a second attempt if the other one has not
-	// quite missed its leader for one timeout.
-	const electedTicks = 3 * ElectionTicks
-	for name, x := range map[string]struct {
-		fail  func(c *cluster, leader shard.ServerID)
-		ticks int
-	}{
-		"the leader crashes": {(*cluster).kill, electedTicks},
-		"the leader is deaf": {func(c *cluster, leader shard.ServerID) {
-			c.drop = func(e envelope) bool { return e.to == leader }
-		}, 2*ElectionTicks + electedTicks},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, 3).boot()
-			leader, followers := c.leader(), c.followers()
-			for range 2 {
-				c.slowWrite(followers[0], stallTicks)
-				c.members[followers[0]].Synced(stallTicks * tickNs)
-			}
-			c.tick(secondTicks)
-
-			x.fail(c, leader)
-			c.tick(x.ticks)
-			require.Equal(t, followers[1], c.leader())
+			require.LessOrEqual(t, leader.slowVoters.silentTicks, uint64(1))
 		})
 	}
 }
@@ -261,67 +222,72 @@ func TestSlowFollowerGrantsPreVotesAfterTheOrdinaryTimeout(t *testing.T) {
 	require.True(t, rival.IsLeader())
 }
 
-// Raft's own timeout is below 2*ElectionTicks.
-func TestSplitVoteIsRepeatedWithinTheOrdinaryTimeout(t *testing.T) {
-	c := newCluster(t, 3).boot()
+// splitVote lets the followers of a dead leader campaign at the same moment, so that each refuses the
+// other.
+func (c *cluster) splitVote() {
 	c.kill(c.leader())
-	for range 5 {
-		// Both followers campaign at the same moment, and each refuses the other.
-		for _, s := range c.up() {
-			require.NoError(t, c.members[s].node.ForgetLeader())
-			require.NoError(t, c.members[s].node.Campaign())
-			c.members[s].Synced(5e6)
-		}
-		c.settle()
-		require.Zero(t, c.leader(), "setup: the vote was not split")
-	}
-
-	term := c.members[c.up()[0]].Term()
-	c.tick(2*ElectionTicks - 1)
-	require.Greater(t, c.members[c.up()[0]].Term(), term)
 	for _, s := range c.up() {
-		require.EqualValues(t, 1, c.members[s].stride(raft.StateCandidate))
+		require.NoError(c.t, c.members[s].node.ForgetLeader())
+		require.NoError(c.t, c.members[s].node.Campaign())
 	}
+	c.settle()
+	require.Zero(c.t, c.leader(), "setup: the vote was not split")
 }
 
-func TestSplitVoteOnASlowNetworkHasAWinner(t *testing.T) {
+// Raft's own timeout is below 2*ElectionTicks.
+func TestSplitVoteIsRepeatedByOneRivalWithinTheOrdinaryTimeout(t *testing.T) {
 	c := newCluster(t, 3).boot()
-	c.kill(c.leader())
-	low, high := c.members[c.up()[0]], c.members[c.up()[1]]
+	c.tick(secondTicks)
+	c.splitVote()
+	low := c.up()[0]
 
-	// Both campaign, and get their refusals after 400 ms.
-	var held []envelope
+	// The rival with the higher id would be elected if it tried.
+	c.tickWithout(low, 2*ElectionTicks)
+	require.Zero(t, c.leader())
+
+	c.tick(2*ElectionTicks - 1)
+	require.Equal(t, low, c.leader())
+}
+
+func TestCandidateTriesAgainIfItsRequestIsLost(t *testing.T) {
+	c := newCluster(t, 3).boot()
+	c.tick(secondTicks)
+	leader, followers := c.leader(), c.followers()
+	candidate, voter := followers[0], followers[1]
+
+	// The voter misses an entry, so only the candidate can win.
+	c.cut[voter] = true
+	c.commit()
+	c.kill(leader)
+	delete(c.cut, voter)
+	lost := false
 	c.drop = func(e envelope) bool {
-		late := c.sendsType(Output{Sends: []Send{{Message: e.m}}}, raftpb.MsgVoteResp)
-		if late {
-			held = append(held, e)
-		}
-		return late
+		isRequest := c.sendsType(Output{Sends: []Send{{Message: e.m}}}, raftpb.MsgVote)
+		lost = lost || isRequest
+		return isRequest
 	}
-	for _, m := range []*member{low, high} {
-		require.NoError(t, m.node.ForgetLeader())
-		require.NoError(t, m.node.Campaign())
+	for i := 0; !lost; i++ {
+		require.Less(t, i, 4*ElectionTicks, "setup: no request for a vote")
+		c.tick(1)
 	}
-	c.settle()
-	c.tick(8)
 	c.drop = nil
-	c.bus = held
-	c.settle()
 
-	// The timeouts of the two no longer overlap.
-	require.GreaterOrEqual(t, high.stride(raft.StateCandidate), 2*low.stride(raft.StateCandidate))
+	// The voter's first pre-vote tells it the term, and its second ends the candidate's wait.
+	c.tick(3 * 2 * ElectionTicks)
+	require.Equal(t, candidate, c.leader())
 }
 
 func TestFollowerWaitsLongerOnlyAfterRepeatedSlowSyncs(t *testing.T) {
 	c := newCluster(t, 3).boot()
 	follower := c.members[c.followers()[0]]
+	waits := func() bool { return follower.waiting(new(follower.node.BasicStatus())) }
 
 	follower.Synced(StallNs)
-	require.EqualValues(t, 1, follower.stride(raft.StateFollower))
+	require.False(t, waits())
 	follower.Synced(1e9)
-	require.EqualValues(t, 3, follower.stride(raft.StateFollower))
+	require.True(t, waits())
 	for range syncWindow {
 		follower.Synced(1e6)
 	}
-	require.EqualValues(t, 1, follower.stride(raft.StateFollower))
+	require.False(t, waits())
 }

@@ -36,7 +36,7 @@ func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool
 			frames = append(frames, &wire.Raft{Shard: g.shardOf(ServerOf(m.GetTo())), From: g.id, To: m.GetTo(), TimeNs: g.clocks[g.options.Server]})
 			g.send(m.GetTo(), frames[i])
 		}
-		g.noteCampaign(m)
+		g.noteSending(m)
 		g.addFitReport(m)
 		g.addLogReport(m)
 		head, data := encodeRaft(m)
@@ -106,8 +106,10 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 			return
 		}
 		g.members.noteContact(msg)
-		g.measureVoter(msg, heardAt)
-		g.forgetSilentLeader(msg)
+		g.noteVoter(msg, heardAt)
+		if !g.admitPreVote(msg) {
+			continue
+		}
 		// Step fails only for responses from non-members, which can safely be ignored.
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())
