@@ -129,7 +129,7 @@ func (r *refRevocations) noteKeys(c ledger.Change, now int64) {
 	if len(r.list) < ledger.MaxRevoked {
 		return
 	}
-	for _, v := range r.drop(func(v refRevocation) bool { return v.lastKey < oldest }) {
+	for _, v := range r.drop(func(v refRevocation) bool { return v.lastKey != 0 && v.lastKey < oldest }) {
 		r.firstKey = max(r.firstKey, v.lastKey+1)
 	}
 }

@@ -16,7 +16,7 @@ func TestSeedsWithScarceDisksAndMemory(t *testing.T) {
 	totals := Counts{}
 	reached := func() bool { return totals["fault"][string(faultScarce)] > 0 && totals["bank"][refusedForMemory] > 0 }
 	// Any change of timing decides anew which seeds reach the limits.
-	for seed := uint64(0); seed < *scarceSeeds || !reached() && seed < 10; seed++ {
+	for seed := uint64(0); seed < *scarceSeeds || !reached() && seed < 50; seed++ {
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed%2 == 1, Faults: all}, nil)
 		totals.Add(r.Counts)
 		if v := r.Violation; v != nil {
