@@ -20,6 +20,9 @@ type pool struct {
 	quota *quota.Quota
 	// idle has the archives of workers that have ended. Later workers reuse them and their caches.
 	idle []*ledger.Archive
+	// slow is set if the latest worker had time for only one job. The next then takes only one, because
+	// its others would be overtaken by newer jobs while they wait for it.
+	slow bool
 }
 
 // add queues all jobs of one request, or none if they do not fit into the quota. They must have the
@@ -95,6 +98,9 @@ func (p *pool) insert(j *job) {
 // that is not reading its replies, which would pile up in memory. unsent may be nil.
 func (p *pool) take(free int, unsent func(conn uint64) int) (taken []*job) {
 	share := (len(p.queued) + free - 1) / free
+	if p.slow {
+		share = 1
+	}
 	items := 0
 	p.queued = slices.DeleteFunc(p.queued, func(j *job) bool {
 		if len(taken) == share || items >= workerItems || !p.mayJoin(taken, j) {
@@ -152,6 +158,7 @@ func (p *pool) finish(w *Worker) {
 		j.move(jobTaken, jobQueued)
 		p.insert(j)
 	}
+	p.slow = w.slow
 	p.running = slices.Delete(p.running, at, at+1)
 	p.idle = append(p.idle, w.archive)
 	p.checkCounters()

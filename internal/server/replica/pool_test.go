@@ -68,6 +68,24 @@ func TestOneWorkerRunsSeveralJobsUnlessItsTimeIsUp(t *testing.T) {
 	}
 }
 
+func TestWorkersTakeSingleJobsWhileTheDiskIsSlow(t *testing.T) {
+	p := newPooledReads()
+	p.add(pagePool, 30, func() *job { return p.read("", 1, 1) })
+	runWorker := func(slow bool) (taken int) {
+		w := p.r.NextWorker()
+		w.TimeIsUp = func() bool { return slow }
+		w.Run()
+		p.r.WorkerDone(w)
+		return len(w.jobs)
+	}
+	require.Equal(t, 10, runWorker(true))
+	require.Equal(t, 1, runWorker(true))
+
+	// One quick job ends that.
+	require.Equal(t, 1, runWorker(false))
+	require.Equal(t, 9, runWorker(false))
+}
+
 func TestJobThatReturnsToTheQueueKeepsItsPlace(t *testing.T) {
 	p := newPooledReads()
 	p.add(pagePool, 2*limitsOfPools[pagePool].workers, func() *job { return p.read("early", 1, 1) })

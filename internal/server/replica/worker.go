@@ -15,6 +15,7 @@ type Worker struct {
 	pool    *pool
 	jobs    []*job // not empty
 	ran     int    // how many of them Run has run
+	slow    bool   // the first one has used up its time
 	archive *ledger.Archive
 	damage  Damage
 }
@@ -30,6 +31,7 @@ func (w *Worker) Run() {
 		j.failure = tryRead(w.damage, func() { j.run(w.archive) })
 		w.ran++
 		if w.TimeIsUp != nil && w.TimeIsUp() {
+			w.slow = w.ran == 1
 			return
 		}
 	}
