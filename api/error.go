@@ -88,6 +88,7 @@ const (
 	CauseOldServer          Cause = "old_server"          // a server runs a release that is too old for this client
 	CauseOtherBank          Cause = "other_bank"          // the servers have founded a new bank; the client stays unusable
 	CauseMemoryFull         Cause = "memory_full"         // a cluster takes no new accounts or holds until it has more memory
+	CauseQuota              Cause = "quota"               // an id could not be cancelled in time, because of the quota on cancellations
 	CauseHoldNotPlaced      Cause = "hold_not_placed"     // an adjustment has arrived before its hold
 	CauseOvertaken          Cause = "overtaken"           // a change is refused, but an earlier copy may have been applied
 )

@@ -18,7 +18,7 @@ import (
 type Options struct {
 	// Deadline is how long the client waits for the outcome of a transfer or another request. The
 	// default is 3 s. After that, it spends up to 1 s more trying to abort a cross-shard transfer
-	// that is still undecided.
+	// that is still undecided. A cancellation that waits for the bank's quota can take longer.
 	Deadline time.Duration
 	// MaxInFlight limits the transfers and other operations in flight; the default is 65536. Further
 	// ones wait for their turn, and their Deadline starts then. They end as unavailable if their

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 )
 
@@ -134,11 +135,20 @@ func (b *Bank) refuseMissing(ctx context.Context, who Caller, orders []Order, ts
 		return nil, nil, err
 	}
 	refusals = make([]*refusal, len(orders))
+	var outage atomic.Bool
 	inParallel(ctx, len(orders), func(ctx context.Context, i int) {
 		if errs[i] == nil {
 			return
 		}
 		r, err := refuse(ctx, b.client, ts[i], errs[i])
+		switch {
+		case r.Outcome != client.Unknown || r.Cause == api.CauseQuota:
+		case ctx.Err() == nil:
+			outage.Store(true)
+		case !outage.Load(): // the bank works, but the batch has more ids than it cancels in this time
+			r.Cause, r.Detail = api.CauseQuota, "the batch has too many ids to use up in one request"
+			err = r.Err()
+		}
 		// If the account has just been opened, a copy of this order may be what used the id. Sending
 		// the order finds that out.
 		if r.Reason != client.ReasonIDConflict || resolve(ctx, i) != nil {

@@ -94,6 +94,11 @@ type response struct {
 	Balance     string   `json:"balance"`
 	Provisional bool     `json:"provisional"`
 	Problems    []string `json:"problems"`
+	Entries     []any    `json:"entries"`
+	Results     []struct {
+		ID      string   `json:"id"`
+		Problem response `json:"problem"`
+	} `json:"results"`
 
 	status  int
 	closes  bool // it ends its connection

@@ -5,7 +5,7 @@ package tidy
 var allowedCalls = []allowance{
 	{
 		why:   "connecting, and finding out who the caller is",
-		calls: "client.OpenWith clienthook.With clienthook.Topology clienthook.Health Client.Close Client.Verify client.ActingFor",
+		calls: "client.OpenWith clienthook.With clienthook.Topology clienthook.Health Client.Close Client.Verify client.ActingFor clienthook.ReadingFor",
 	},
 	{
 		why:   "formatting: names and currencies never change",

@@ -87,9 +87,9 @@ var layers = map[string]layer{
 	// Access to the client's internals for tests, the demo and the command line.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "network/resolver", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
-	"internal/bank": {Own: append(own("support/missingnames", "client/refundpages", "core/shard"), "client")},
+	"internal/bank": {Own: append(own("support/missingnames", "client/refundpages", "core/shard"), "api", "client")},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("text/zonename", "support/platform", "support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("client/clienthook", "text/zonename", "support/platform", "support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "api", "client")},
 
 	"internal/server/restorepoint": {Pure: true, Own: own("support/codec", "core/shard", "core/ledger", "core/wire", "server/raftgroup")},
 

@@ -85,3 +85,17 @@ func SkippingIDCheck(ctx context.Context) context.Context {
 
 // SkipsIDCheck reports whether a context comes from SkippingIDCheck.
 func SkipsIDCheck(ctx context.Context) bool { return ctx.Value(skipKey{}) != nil }
+
+type readerKey struct{}
+
+// ReadingFor returns a context whose lists take turns with those of other names. It replaces the name
+// of client.ActingFor in that role. It is never sent, so it may identify a customer.
+func ReadingFor(ctx context.Context, name string) context.Context {
+	return context.WithValue(ctx, readerKey{}, name)
+}
+
+// ReaderOf returns the name of ReadingFor, or "".
+func ReaderOf(ctx context.Context) string {
+	name, _ := ctx.Value(readerKey{}).(string)
+	return name
+}

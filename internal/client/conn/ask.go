@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftbank/api"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -41,7 +42,12 @@ func (v *View) Ask(ctx context.Context, q session.Call, phase string) (*session.
 
 // Call passes a call to the engine as it is. Errors: ErrClosed.
 func (v *View) Call(ctx context.Context, q session.Call) (*session.Result, error) {
-	return v.Do(ctx, &Call{Request: q.Build(wire.Header{}), Begin: func(e *session.Engine) session.OpID { return e.Call(q) }})
+	request := q.Build(wire.Header{})
+	q.Cancels = wire.TypeOf(request) == wire.TypeCancel
+	if q.Window != (query.Window{}) {
+		q.Reader = cmp.Or(clienthook.ReaderOf(ctx), callerOf(ctx))
+	}
+	return v.Do(ctx, &Call{Request: request, Begin: func(e *session.Engine) session.OpID { return e.Call(q) }})
 }
 
 // AskFor is Ask for an answer in JSON.

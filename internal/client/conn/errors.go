@@ -59,6 +59,7 @@ var causes = [...]api.Cause{
 	route.CauseOldServer:          api.CauseOldServer,
 	route.CauseOtherBank:          api.CauseOtherBank,
 	route.CauseMemoryFull:         api.CauseMemoryFull,
+	route.CauseQuota:              api.CauseQuota,
 }
 
 // Unavailable returns the error, with a hint, for a request that a cluster or a server did not

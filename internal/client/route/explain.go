@@ -20,6 +20,7 @@ const (
 	CauseOldServer                // the servers run a release that this client cannot talk to
 	CauseMemoryFull               // the leader takes no new accounts or holds
 	CauseOtherBank                // the servers have founded a new bank
+	CauseQuota                    // a cancellation waited for the leader's quota
 )
 
 // NotAuthorised begins the messages for CauseUnauthorised.

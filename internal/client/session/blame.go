@@ -9,6 +9,9 @@ import (
 
 // blame returns the cluster that kept an operation other than a transfer from ending, and why.
 func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
+	if c := e.quotaAwaitedBy(o); c != nil {
+		return c.id, route.CauseQuota, fmt.Sprintf("the id is not cancelled yet, because the quota of %s on cancellations is used up", c.id)
+	}
 	switch {
 	case o.kind == opCall && o.call.Server != 0:
 		s := e.servers[o.call.Server]

@@ -25,6 +25,10 @@ type Call struct {
 	Version shard.Version
 	// Window is set for a list, which may have to wait for a place (lists.go). It is ignored with Server.
 	Window query.Window
+	// Reader names the party for which a list is read. Readers take turns in a window.
+	Reader string
+	// Cancels marks a wire.CancelRequest, which may have to wait for the leader's quota (cancels.go).
+	Cancels bool
 	// Build returns the request with the given header. It is called again for every retry.
 	Build func(wire.Header) wire.Message
 
@@ -101,7 +105,11 @@ func (e *Engine) flushDirect() {
 }
 
 func (e *Engine) onCallReply(r *request, reply *wire.Reply) {
+	e.observeList(r)
 	e.forget(r)
+	if r.items[0].isCancel() {
+		r.cluster.cancels.accepted(e.now)
+	}
 	if !r.direct() && !r.items[0].op.call.Stale {
 		e.served(r)
 	}

@@ -18,6 +18,7 @@ type cluster struct {
 
 	lane     *lane.Lane[*item] // single-shard transfers, sent as the window allows
 	lists    lists             // calls with a window, sent as that allows
+	cancels  cancels           // sent as the leader's quota allows
 	ready    []*item           // all other items, sent with the next flush
 	finishes lane.Finishes
 	lookups  lookups
@@ -32,7 +33,7 @@ type cluster struct {
 
 // hasWork reports whether anything waits to be sent.
 func (c *cluster) hasWork() bool {
-	return c.lane.Queued()+len(c.ready)+c.finishes.Len() > 0 || c.lists.anyWaiting()
+	return c.lane.Queued()+len(c.ready)+len(c.cancels.waiting)+c.finishes.Len() > 0 || c.lists.anyWaiting()
 }
 
 // cluster returns a cluster by id, or nil if there is none.

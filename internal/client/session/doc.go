@@ -45,6 +45,8 @@
 //   - Refusing an id that has paid on other clusters: isOtherPayment in idcheck.go.
 //   - Reserving nothing for a cluster that cannot vote: delays in gate.go.
 //   - Limiting the lists in flight: take in lists.go.
+//   - Choosing the list that gets a place: next in turns.go.
+//   - Waiting for the quota on cancellations: onCancelQuota in cancels.go.
 //   - Deciding that a cluster is down: watchHealth in health.go.
 //   - Deciding that a client can use no cluster: Readiness in readiness.go.
 //   - Deciding when a client retries: onRefusal in reply.go.

@@ -141,6 +141,9 @@ func New(o Options) *Engine {
 func (e *Engine) Tick() {
 	e.now++
 	e.load.Tick(e.now, e.inFlight+len(e.waiting))
+	for _, c := range e.clusters {
+		c.cancels.tick()
+	}
 	e.fireTimers()
 	e.requeueDelayed()
 	e.wave.retryPostponed()

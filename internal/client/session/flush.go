@@ -46,6 +46,7 @@ func (e *Engine) flushCluster(c *cluster) {
 	if to == nil || c.route.Paused(e.now) {
 		c.ready = slices.DeleteFunc(c.ready, (*item).done)
 		c.lists.trim()
+		c.cancels.waiting = slices.DeleteFunc(c.cancels.waiting, (*item).done)
 		return
 	}
 	stalled := e.isStalled(c) || c.delivery != nil
@@ -91,7 +92,8 @@ func (e *Engine) takeReady(c *cluster, stalled bool) (groups [itemKinds][]*item)
 	clear(ready[len(kept):])
 	c.ready = append(kept, c.ready...)
 	if c.delivery == nil {
-		groups[itemCall] = c.lists.take(groups[itemCall])
+		groups[itemCall] = c.lists.take(e.now, groups[itemCall])
+		c.cancels.take(&groups)
 	}
 	return groups
 }

@@ -109,7 +109,9 @@ func (e *Engine) requeue(it *item) {
 	case it.kind == itemTransfer:
 		it.cluster.lane.Push(it)
 	case it.window != nil:
-		it.window.waiting = append(it.window.waiting, it)
+		it.window.waiting.add(it)
+	case it.isCancel():
+		it.cluster.cancels.add(it)
 	default:
 		it.cluster.ready = append(it.cluster.ready, it)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
 )
@@ -19,6 +20,8 @@ type lister struct {
 	replies        map[uint64][]func() // by the tick at which they arrive
 	sent           []sentList
 	results        map[OpID]Result
+	reader         string                          // of the next lists
+	editReply      func(wire.Message, *wire.Reply) // changes the leader's replies; may be nil
 }
 
 type sentList struct {
@@ -44,7 +47,7 @@ func newLister() *lister {
 // ask starts some lists of one kind, and returns their operations.
 func (l *lister) ask(n int, w query.Window) (ops []OpID) {
 	for range n {
-		ops = append(ops, l.Call(Call{Shard: 1, Window: w, Build: func(h wire.Header) wire.Message { return &wire.QueryRequest{Header: h} }}))
+		ops = append(ops, l.Call(Call{Shard: 1, Window: w, Reader: l.reader, Build: func(h wire.Header) wire.Message { return &wire.QueryRequest{Header: h} }}))
 	}
 	l.flush()
 	return ops
@@ -65,6 +68,8 @@ func (l *lister) flush() {
 			} else if wire.TypeOf(m) == wire.TypeQuery {
 				l.sent = append(l.sent, sentList{send.Server, reply.Request})
 				continue
+			} else if l.editReply != nil {
+				l.editReply(m, reply)
 			}
 			if send.Server != l.silent {
 				at := l.now + l.tripTicks
@@ -174,4 +179,88 @@ func TestWindowFollowsTheRoundTrip(t *testing.T) {
 	l.run(2)
 	l.answer(0)
 	require.Len(t, l.sent, 9*testWindow)
+}
+
+// askFor starts some lists of one reader.
+func (l *lister) askFor(reader string, n int) []OpID {
+	l.reader = reader
+	return l.askLists(n)
+}
+
+// lastSent returns the operation of the newest list in flight.
+func (l *lister) lastSent() OpID {
+	return l.requests.Get(l.sent[len(l.sent)-1].request).items[0].op.id
+}
+
+func TestReadersTakeTurns(t *testing.T) {
+	l := newLister()
+	greedy := l.askFor("greedy", 100)[testWindow:]
+	modest := l.askFor("modest", 2)
+	for i, want := range []OpID{greedy[0], modest[0], greedy[1], modest[1], greedy[2], greedy[3]} {
+		l.answer(i)
+		require.Equal(t, want, l.lastSent(), "place %d", i)
+	}
+}
+
+func TestListWithTooLittleTimeIsPassedOver(t *testing.T) {
+	for _, reader := range []string{"early", "another"} {
+		t.Run("for a list of "+reader, func(t *testing.T) {
+			l := newLister()
+			late := l.askFor("early", 2*testWindow+1)[2*testWindow]
+
+			// Lists take 1 s, so a third round might end after the deadline.
+			l.run(100)
+			for i := range testWindow {
+				l.answer(i)
+			}
+			fresh := l.askFor(reader, 1)[0]
+			l.run(100)
+			l.answer(testWindow)
+			require.Equal(t, fresh, l.lastSent())
+
+			l.run(100)
+			require.Equal(t, txn.DecidedUnavailable, l.results[late].Decision)
+			require.Nil(t, l.results[late].Reply)
+		})
+	}
+}
+
+func TestListsAreSentAfterAStallHoweverLittleTimeTheyHave(t *testing.T) {
+	l := newLister()
+	ops := l.askLists(50)
+	l.run(l.o.DeadlineTicks - 10)
+	for i := range ops {
+		l.answer(i)
+	}
+	for _, op := range ops {
+		require.NotNil(t, l.results[op].Reply)
+	}
+}
+
+func TestWindowShrinksForASlowLeaderAndRecovers(t *testing.T) {
+	l := newLister()
+	l.askLists(testWindow)
+	l.run(l.o.DeadlineTicks + l.o.AnswerTicks)
+
+	// No list was answered in time, so fewer are sent.
+	l.askLists(100)
+	require.Len(t, l.sent, testWindow+1)
+
+	// Each prompt answer adds a place.
+	for i := range testWindow - 1 {
+		l.answer(testWindow + i)
+	}
+	require.Equal(t, testWindow, l.cluster(1).lists.windows[0].inFlight)
+}
+
+func TestListThatIsSentLateKeepsItsPlaceBeyondItsDeadline(t *testing.T) {
+	l := newLister()
+	l.askLists(2 * testWindow)
+	l.run(100)
+	for i := range testWindow {
+		l.answer(i)
+	}
+	l.run(l.o.DeadlineTicks - 10)
+	l.askLists(1)
+	require.Len(t, l.sent, 2*testWindow)
 }

@@ -244,6 +244,10 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 	if !r.direct() && (permanent || reply.Status == wire.StatusBusy) {
 		r.cluster.health.markAlive(e.now)
 	}
+	if !r.direct() && reply.ExceedsCancelQuota() {
+		e.onCancelQuota(r)
+		return
+	}
 	if reply.Status == wire.StatusBusy && r.kind.isQuery() {
 		e.retryQuery(r, reply)
 		return

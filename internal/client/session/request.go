@@ -24,6 +24,7 @@ type request struct {
 	open     int     // items without an answer
 	inWindow int     // transfers that count against the lane's window
 	window   *window // in which it has a place, or nil
+	load     int     // with a window: the lists in flight when it was sent, including itself
 	sentTick uint64
 	version  shard.Version // of the table by which it was routed
 	kind     itemKind

@@ -245,6 +245,7 @@ func (e *Engine) resolveUnseen(o *op) {
 // onCancelled handles a shard's answer to CANCEL. If a PREPARE came first, the resolution starts
 // over.
 func (e *Engine) onCancelled(it *item, res *wire.Result) {
+	it.cluster.cancels.accepted(e.now)
 	o := it.op
 	s := o.resolution
 	if !s.wildcard {

@@ -66,7 +66,7 @@ func (e *Engine) fire(kind timerKind, id uint64) {
 					e.expire(t)
 				}
 			})
-		} else {
+		} else if !e.postponeForQuota(o) {
 			e.expireOp(o)
 		}
 	case timerReach:

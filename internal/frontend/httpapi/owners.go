@@ -6,6 +6,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/clienthook"
 )
 
 // callerKey finds the bank.Caller in the context of a request that has been admitted.
@@ -23,11 +24,12 @@ func (a *API) withCaller(r *http.Request, h client.Holder) *http.Request {
 	if a.verify == nil {
 		who = bank.Unrestricted()
 	}
+	ctx := context.WithValue(r.Context(), callerKey{}, who)
 	actor := h.Name
 	if h.Owner != "" {
 		actor = client.OwnerActor
+		ctx = clienthook.ReadingFor(ctx, h.Name) // all owners are one actor
 	}
-	ctx := context.WithValue(r.Context(), callerKey{}, who)
 	if actor != "" {
 		ctx, _ = client.ActingFor(ctx, actor) // the name of a verified token is valid
 	}

@@ -67,9 +67,8 @@ const (
 	// listBytes is charged for each list in addition to its request. One token can then queue about
 	// 13,000, which is three times the readers of a client server.
 	listBytes = 512
-	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second. The
-	// limit is needed because each id becomes a permanent row at no cost to its sender.
-	maxCancels  = 1000
+	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second.
+	maxCancels  = wire.CancelQuota
 	cancelTicks = 20
 )
 
