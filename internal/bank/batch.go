@@ -17,7 +17,7 @@ import (
 // Bounds of the work on the orders of a batch that has unknown accounts.
 const (
 	ordersAtOnce   = 32
-	missingTimeout = 30 * time.Second // to look them up, and again to refuse them
+	missingTimeout = 25 * time.Second // to look them up, and again to refuse them; the SDKs wait 35 s
 )
 
 // InvalidOrdersError has, for each order of a batch, what is wrong with it, or nil. Nothing was sent.
