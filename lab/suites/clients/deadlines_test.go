@@ -76,7 +76,7 @@ type timedReport struct {
 }
 
 func (r *scenarioRun) payThroughFaults(d *driver, combine bool) {
-	proxy := startLossyProxy(r.t, r.sdkBank, "http")
+	proxy := startLossyProxy(r.t, r.sdkBank, "http", proxyWithBankKey)
 	proxy.inject(r, proxyFaults())
 	c := call{URL: proxy.url, Token: r.token, DeadlineMs: shortDeadline.Milliseconds(), Combine: combine, Callers: callersAtOnce}
 	outcomes := map[string]string{} // by id

@@ -28,6 +28,8 @@ type host struct {
 	disconnects bool // a stalled order is interrupted by its caller, not by a timeout
 	plainOnly   bool // the SDK refuses all TLS in it
 	combines    bool
+
+	front frontName // whose certificate the proxy has; by default, one with the bank's key
 }
 
 func hosts() []host {
@@ -53,8 +55,8 @@ func hosts() []host {
 		{name: "uvicorn uvloop combining", command: uvicorn + "--loop uvloop", stalled: 150, disconnects: true, combines: true},
 		{name: "asyncio combining", command: "python tasks.py", orders: 2000, stalled: 300, combines: true},
 		{name: "node combining", command: node, orders: 1000, stalled: 100, combines: true},
-		{name: "node with msw combining", command: node + "msw", combines: true},
-		{name: "node with msw", command: node + "msw"},
+		{name: "node with msw combining", command: node + "msw", combines: true, front: proxyWithCA},
+		{name: "node with msw", command: node + "msw", front: proxyWithCA},
 		{name: "node with another agent", command: node + "agent", plainOnly: true, short: true},
 		{name: "node with msw and another agent", command: node + "msw agent", plainOnly: true, short: true},
 	}
@@ -102,7 +104,7 @@ func TestSDKInHosts(t *testing.T) {
 			}
 			t.Run(h.name+"/"+scheme, func(t *testing.T) {
 				r := hostRun{scenarioRun: b.newRun(t, scenario{front: proxyWithOtherBankKey}), host: h}
-				r.proxy = startLossyProxy(t, b, scheme)
+				r.proxy = startLossyProxy(t, b, scheme, h.front)
 				orders := r.newOrders()
 				r.compare(orders, r.runShop(orders))
 			})
@@ -148,6 +150,9 @@ func (r hostRun) runShop(orders []order) map[string]answer {
 	answers := writeFile(t, "answers", nil)
 	w := hostWorkspace(t, r.host.command).with("BANK="+r.proxy.url, "IMPOSTOR=https://"+impostor.Addr().String(),
 		"RAFTBANK_TOKEN="+r.token, "CA_FILE="+r.caFile, "ORDERS="+writeFile(t, "orders", encoded), "ANSWERS="+answers)
+	if r.host.front == proxyWithCA {
+		w = w.with("NODE_EXTRA_CA_CERTS=" + r.caFile)
+	}
 	if r.host.combines {
 		w = w.with("COMBINE=1")
 	}

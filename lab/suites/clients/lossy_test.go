@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -34,7 +35,8 @@ type lossyProxy struct {
 	run      *scenarioRun
 }
 
-func startLossyProxy(t *testing.T, b *sdkBank, scheme string) *lossyProxy {
+// startLossyProxy uses the certificate of a front if the scheme is https.
+func startLossyProxy(t *testing.T, b *sdkBank, scheme string, front frontName) *lossyProxy {
 	connections := &http.Transport{MaxConnsPerHost: 100, MaxIdleConnsPerHost: 100}
 	t.Cleanup(connections.CloseIdleConnections)
 	forward := forwarder(t, b.bank)
@@ -43,11 +45,14 @@ func startLossyProxy(t *testing.T, b *sdkBank, scheme string) *lossyProxy {
 	p.server = httptest.NewUnstartedServer(p)
 	p.server.Config.ErrorLog = log.New(io.Discard, "", 0) // cancelled calls interrupt their handshakes
 	if scheme == "https" {
-		p.server.Listener = tls.NewListener(p.server.Listener, b.fronts[proxyWithBankKey].tls)
+		p.server.Listener = tls.NewListener(p.server.Listener, b.fronts[front].tls)
 	}
 	p.server.Start()
 	t.Cleanup(p.close)
 	p.url = scheme + "://" + p.server.Listener.Addr().String()
+	if front == proxyWithCA {
+		p.url = strings.Replace(p.url, "127.0.0.1", "localhost", 1) // the name in its certificate
+	}
 	return p
 }
 

@@ -115,6 +115,9 @@ export class Connection extends Duplex {
     });
     socket.on("end", () => this.push(null));
     socket.on("timeout", () => this.emit("timeout"));
-    socket.on("error", (error) => this.destroy(error));
+    socket.on("error", (error) => {
+      const cause = this.#server.lateRejection(socket, error);
+      this.destroy(cause ? new ConnectError("cannot connect", { cause }) : error);
+    });
   }
 }

@@ -62,6 +62,20 @@ export class Server {
     throw new UnverifiedServerError(`cannot verify ${this.url.host}, so check the URL, the token and caFile: ${messageOf(all)}`);
   }
 
+  /**
+   * Returns an UnverifiedServerError if a connection's error is the rejection of its handshake. msw
+   * and nock pretend that a handshake has succeeded, and begin the real one only to pass a request
+   * through. They have no key to show at first, so only an authority can verify the server.
+   */
+  lateRejection(socket: net.Socket, error: unknown): UnverifiedServerError | undefined {
+    const inHandshake = "secureConnecting" in socket && socket.secureConnecting === true;
+    if (!inHandshake || !isRejection(socket, error)) return undefined;
+    return new UnverifiedServerError(
+      `cannot verify ${this.url.host}, so check the URL and caFile; through a mocking library, ` +
+        `the server needs a certificate from a trusted authority: ${messageOf(error)}`,
+    );
+  }
+
   async #handshake({ options, pin }: Trust, signal: AbortSignal): Promise<net.Socket> {
     const socket = tls.connect({ ...this.#address, ...options, rejectUnauthorized: !pin });
     await this.#established(socket, "secureConnect", signal);
@@ -135,7 +149,7 @@ function authorities(servername: string | undefined, caFile: string | undefined)
 }
 
 function parseUrl(text: string | URL): URL {
-  const url = URL.canParse(String(text)) ? new URL(text) : undefined;
+  const url = URL.parse(String(text));
   if (!url || !["http:", "https:"].includes(url.protocol) || url.href !== url.origin + url.pathname) {
     // The message omits the URL, which could be a misplaced token or contain a password.
     throw new InvalidArgumentError("url must have the form http[s]://HOST[:PORT][/PREFIX]");

@@ -202,5 +202,5 @@ async function receive(outgoing: http.ClientRequest, silence: NodeJS.Timeout): P
 
 // An error of the HTTP parser carries the bytes received, which could repeat the token.
 function withoutPacket(error: unknown): unknown {
-  return "rawPacket" in Object(error) ? new Error(messageOf(error)) : error;
+  return "rawPacket" in (Object(error) as object) ? new Error(messageOf(error)) : error;
 }

@@ -1,4 +1,5 @@
 // Compiled and not run: what the published types accept and refuse, without Node's own types.
+/* eslint-disable @typescript-eslint/no-unnecessary-type-annotations -- they are the assertions */
 import { type Bank, type Transfer, verifyWebhook } from "raftbank";
 import { temporaryBank } from "raftbank/testing";
 
