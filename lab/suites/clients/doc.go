@@ -2,7 +2,7 @@
 //
 //	go test -tags clients ./lab/suites/clients
 //
-// It needs Python 3.11 or later and Node.js 20.11 or later, and installs pinned generators, linters
+// It needs Python 3.15 or later and Node.js 26 or later, and installs pinned generators, linters
 // and schemathesis into a temporary directory. To keep them between runs, add -tools DIR.
 //
 // For each language, the test generates a client, lints and type-checks the example of

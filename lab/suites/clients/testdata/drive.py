@@ -4,7 +4,6 @@ import datetime
 import json
 import os
 import sys
-from typing import TypeVar
 
 from raftbank_client import AuthenticatedClient
 from raftbank_client import models as m
@@ -65,10 +64,9 @@ from raftbank_client.types import UNSET, File, Unset
 
 bank = AuthenticatedClient(base_url=sys.argv[1], token=os.environ["RAFTBANK_TOKEN"], raise_on_unexpected_status=True)
 ANN, BOB = "py-ann:eur", "py-bob:eur"
-T = TypeVar("T")
 
 
-def expect(kind: type[T], value: object) -> T:
+def expect[T](kind: type[T], value: object) -> T:
     assert isinstance(value, kind), f"expected {kind.__name__}, got {value!r}"
     return value
 

@@ -33,5 +33,5 @@ def _time_of(text: str) -> float:
     """Returns the time of an HTTP date, or 0. All its forms are in GMT."""
     try:
         return parsedate_to_datetime(text).replace(tzinfo=UTC).timestamp()
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return 0.0

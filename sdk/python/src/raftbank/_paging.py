@@ -2,16 +2,13 @@
 
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
-from typing import Any, Generic, Self, TypeVar
+from typing import Any, Self
 
 from ._errors import IncompleteError
 from .types import Event, EventPage
 
-Item = TypeVar("Item")
-Page = TypeVar("Page", bound=Mapping[str, Any])
 
-
-class _Cursor(Generic[Item, Page]):
+class _Cursor[Item, Page: Mapping[str, Any]]:
     """A position in a list. key is the field of a page that has the items."""
 
     def __init__(
@@ -56,7 +53,7 @@ class _Cursor(Generic[Item, Page]):
         return [*page.get("silent", []), *page.get("behind", [])]
 
 
-class Items(_Cursor[Item, Page]):
+class Items[Item, Page: Mapping[str, Any]](_Cursor[Item, Page]):
     """Iterates over the items of a list. Only with allow_partial can it lack some.
 
     Attributes:
@@ -79,7 +76,7 @@ class Items(_Cursor[Item, Page]):
             yield self._advance(self._fetch())
 
 
-class AsyncItems(_Cursor[Item, Page]):
+class AsyncItems[Item, Page: Mapping[str, Any]](_Cursor[Item, Page]):
     """Like Items, for `async for`."""
 
     def __aiter__(self) -> Self:

@@ -139,7 +139,7 @@ class Call:
 
     def _batch_succeeded(self, batch: BatchResult) -> bool:
         latest = batch["results"]
-        self._results = list(map(_more_certain, self._results or latest, latest))
+        self._results = list(map(_more_certain, self._results or latest, latest, strict=True))
         batch["results"] = self._results
         failed = [result for result in self._results if outcome(result) != "committed"]
         if not failed:

@@ -16,12 +16,11 @@ import threading
 import time
 from collections.abc import Coroutine, Hashable, Sequence
 from contextlib import suppress
-from typing import Any, Protocol, TypeVar, cast
+from typing import Any, Protocol, cast
 
 CHUNK_BYTES = 65536
 
 AddressInfo = tuple[int, int, int, str, Any]
-Result = TypeVar("Result")
 
 
 class Waiter(Protocol):
@@ -55,7 +54,7 @@ class Runtime(Protocol):
     async def receive(self, sock: socket.socket, seconds: float) -> bytes: ...
 
 
-def run_blocking(coroutine: Coroutine[Any, Any, Result]) -> Result:
+def run_blocking[Result](coroutine: Coroutine[Any, Any, Result]) -> Result:
     """Runs a coroutine that waits only through Blocking."""
     try:
         coroutine.send(None)

@@ -96,9 +96,9 @@ def _is_loopback(host: str) -> bool:
 def _pin_of_token(token: str) -> bytes:
     try:
         _, payload, _ = token.split(".")
-        claims = json.loads(base64.urlsafe_b64decode(payload + "=" * (-len(payload) % 4)))
+        claims = json.loads(base64.urlsafe_b64decode(payload))
         pin = base64.b64decode(claims["servers"], validate=True)
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         pin = b""
     if len(pin) != hashlib.sha256().digest_size:
         raise InvalidArgumentError(INVALID_TOKEN)

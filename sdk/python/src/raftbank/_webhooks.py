@@ -60,7 +60,7 @@ def verify_webhook(body: bytes | str, headers: Headers, secret: str, *, toleranc
 def _keys(secret: str) -> list[bytes]:
     try:
         keys = [base64.b64decode(word.removeprefix("whsec_"), validate=True) for word in secret.split()]
-    except (AttributeError, TypeError, ValueError):
+    except AttributeError, TypeError, ValueError:
         keys = []
     if not keys or min(map(len, keys)) < MIN_SECRET_BYTES:
         raise InvalidArgumentError(f"secret must be whsec_ followed by at least {MIN_SECRET_BYTES} bytes in base64")

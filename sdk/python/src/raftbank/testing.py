@@ -68,7 +68,7 @@ def _read_url(process: subprocess.Popen[bytes]) -> str | None:
             return None
     try:
         return str(json.loads(process.stdout.readline())["url"])
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         return None
 
 

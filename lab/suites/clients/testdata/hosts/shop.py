@@ -4,15 +4,16 @@ import json
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 import raftbank
 
 Json = dict[str, Any]
-Client = TypeVar("Client", raftbank.Bank, raftbank.AsyncBank)
 
 
-def clients(kind: type[Client]) -> tuple[Client, Client]:
+def clients[Client: (raftbank.Bank, raftbank.AsyncBank)](
+    kind: type[Client],
+) -> tuple[Client, Client]:
     """Returns clients of the bank, and of a server with another key."""
     token = os.environ["RAFTBANK_TOKEN"]
     options: Json = {"combine_transfers": True} if "COMBINE" in os.environ else {}
