@@ -12,8 +12,8 @@ Without a PART, it builds all. --native builds only for this machine instead of 
   archive   raftbank for Linux, macOS and Windows (needs zip, except with --native)
   deb       the Debian packages (needs dpkg-deb)
   image     the container image, as an OCI archive (needs buildah, apt-get and dpkg-deb)
-  wheel     the Python SDK (needs python3 with pip)
-  npm       the TypeScript SDK (needs node and npm)
+  wheel     the Python SDK (needs Python 3.15 or later, with pip)
+  npm       the TypeScript SDK (needs Node.js 26 or later, with npm)
   chart     the Helm chart (needs helm)"
 
 all_parts=(archive deb image wheel npm chart)

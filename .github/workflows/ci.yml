@@ -38,7 +38,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: golang:1.27-bookworm # .ci/run installs Debian's packages, Chromium among them
+      image: python:3.15-bookworm # .ci/run installs Debian's packages, and setup-python has no builds for Debian
       options: --init --shm-size 1g
     steps:
       - uses: actions/checkout@v5
@@ -47,13 +47,18 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user
         run: git config --system --add safe.directory '*'
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+          check-latest: true
+          cache: false
       - uses: actions/setup-node@v6
         with:
-          node-version: "20" # the oldest that the SDK supports; Debian 12 has only 18
+          node-version: "26"
       - uses: actions/cache@v4
         with:
           path: |
-            /go/pkg/mod
+            ~/go/pkg/mod
             ~/.cache/go-build
             ~/.cache/raftbank-ci
             ~/.cache/staticcheck
