@@ -1,12 +1,5 @@
 package api
 
-import (
-	"cmp"
-	"fmt"
-
-	"raftbank/internal/core/shard"
-)
-
 // Split describes a new cluster, which takes over half of the accounts of an existing one.
 type Split struct {
 	Parent  int           `json:"parent"`  // the number of the cluster that is split
@@ -51,16 +44,6 @@ type Growth struct {
 	AlreadyDone bool `json:"already_done,omitempty"`
 }
 
-// SplitStatus is a split that has been planned and is not finished.
-type SplitStatus struct {
-	Parent int `json:"parent"` // the cluster that is split
-	Child  int `json:"child"`  // the new cluster
-	// Stage is planned, copying, handover or cancelled.
-	Stage string `json:"stage"`
-	// Learners are the servers of the new cluster.
-	Learners []LearnerStatus `json:"learners"`
-}
-
 // LearnerStatus is the progress of a new cluster's server.
 type LearnerStatus struct {
 	Server int    `json:"server"`
@@ -71,47 +54,4 @@ type LearnerStatus struct {
 	Percent int    `json:"percent"` // of the parent's checkpoint while streaming, then of its log
 	Behind  uint64 `json:"behind"`  // log entries of the parent that the server lacks
 	Note    string `json:"note,omitempty"`
-}
-
-// Growth returns the split that is in progress, or nil if there is none or it was cancelled.
-func (s Status) Growth() *Growth {
-	if s.Split == nil || GrowStage(s.Split.Stage) == GrowCancelled {
-		return nil
-	}
-	g := &Growth{Split: Split{Parent: s.Split.Parent, Child: s.Split.Child, Servers: []SplitServer{}}, Stage: GrowStage(s.Split.Stage)}
-	for _, l := range s.Split.Learners {
-		g.Servers = append(g.Servers, SplitServer{Server: l.Server, Addr: l.Addr})
-	}
-	g.addLearners(s.Split)
-	return g
-}
-
-// addLearners adds the progress of the new servers, as the parent's leader reports it.
-func (g *Growth) addLearners(s *SplitStatus) {
-	if len(s.Learners) == 0 {
-		return
-	}
-	g.Learners = s.Learners
-	if g.Stage != GrowCopying {
-		return
-	}
-	var absent []int
-	var noted string
-	g.Percent = 100
-	for _, l := range s.Learners {
-		g.Percent = min(g.Percent, l.Percent)
-		if l.Note != "" {
-			noted = cmp.Or(noted, fmt.Sprintf("server %d: %s", l.Server, l.Note))
-		} else if l.Phase == ReplaceWaiting {
-			absent = append(absent, l.Server)
-		}
-	}
-	switch {
-	case absent == nil:
-		g.Waiting = noted
-	case noted == "":
-		g.Waiting = shard.ServerNames(absent) + " to start"
-	default:
-		g.Waiting = shard.ServerNames(absent) + " to start, and for " + noted
-	}
 }

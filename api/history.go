@@ -84,7 +84,7 @@ type Freshness struct {
 	Heard   int    `json:"heard"`  // in a stale read, replicas that answered
 }
 
-// Entry is one row of a server's history, as Client.Datastore and Client.Explain return it.
+// Entry is one row of a server's history.
 type Entry struct {
 	Row      uint64 `json:"row"` // the position of the row in the server's history, from 0
 	Index    uint64 `json:"index"`

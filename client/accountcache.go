@@ -3,12 +3,14 @@ package client
 import (
 	"encoding/binary"
 	"sync"
+
+	"raftbank/internal/client/namecache"
 )
 
 // accountCache caches what never changes: the number, name and currency of an account, and the
 // holdRef of a hold.
 type accountCache struct {
-	nameCache
+	namecache.Cache
 
 	holdsMu sync.Mutex
 	// holds is a direct-mapped cache, indexed by slotOf: a new hold replaces the one in its slot.

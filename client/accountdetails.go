@@ -61,7 +61,7 @@ func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err
 		case err != nil || a.OfBank():
 			return false, err
 		case len(infos) == 0:
-			return false, c.noAccount(a)
+			return false, c.view.NoAccount(a)
 		case infos[0].Metadata == nil: // an earlier call may have failed halfway
 			return false, c.eraseInheritedMetadata(ctx, a, infos[0].Version)
 		}
@@ -124,7 +124,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]s
 	case a.OfBank():
 		return nil, &Error{Code: CodeUsage, Phase: "read", Message: fmt.Sprintf("%s is a company account and has no settings", c.displayName(ctx, a))}
 	case !known:
-		return nil, c.noAccount(a)
+		return nil, c.view.NoAccount(a)
 	case q.After != "" && (err != nil || before == 0):
 		return nil, badCursor(q.After)
 	}
@@ -136,7 +136,7 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]s
 		return nil, &Error{Code: CodeUnavailable, Phase: "read", Shard: int(home), Retryable: true,
 			Message: fmt.Sprintf("the leader of %s is still indexing the changes of its accounts; try again shortly", home)}
 	case len(page.Changes) == 0:
-		return nil, c.noAccount(a)
+		return nil, c.view.NoAccount(a)
 	default:
 		return page.Changes, nil
 	}

@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/namecache"
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -141,7 +143,7 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 		}
 		opened = append(opened, AccountInfo{Account: accounts[at].String(), Name: o.Name, Currency: string(o.Currency)})
 	}
-	c.accounts.note(opened)
+	c.accounts.Note(opened)
 }
 
 // openError explains why an account was not opened, usually because it exists with different
@@ -198,8 +200,8 @@ type Settings struct {
 }
 
 // ChangeAccount changes an account's credit line, maximum balance, state and metadata. Repeating
-// the call changes nothing. A token with the right support can change only the state; see
-// Settings.OnlyFreezes.
+// the call changes nothing. A token with the right support can only block
+// debits or credits.
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable, a usage error; ErrOtherSettings if the account
 // was changed concurrently (see CauseOvertaken); ErrNotEmpty if an account that is to be closed has
@@ -248,7 +250,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	case res.Code == ledger.ResultChanged:
 		return nil
 	case res.Reason == ledger.ReasonNoAccount:
-		return c.noAccount(a)
+		return c.view.NoAccount(a)
 	case res.Reason == ledger.ReasonSettings && v.Metadata != nil:
 		if same, err := c.hasSettings(ctx, a, &v); same || err != nil {
 			return err
@@ -290,7 +292,7 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsAr
 	if err != nil {
 		return nil, err
 	}
-	c.accounts.note(page.Accounts)
+	c.accounts.Note(page.Accounts)
 	return &page, nil
 }
 
@@ -349,9 +351,15 @@ func (c *Client) NameOf(ctx context.Context, a Account) (string, error) {
 		return info.Name, err
 	}
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
-		return "", c.noAccount(a)
+		return "", c.view.NoAccount(a)
 	}
 	return a.String(), nil
+}
+
+// CachedName returns an account's name if that takes no request, and otherwise "".
+func (p private) CachedName(a Account) string {
+	known, _ := p.c.accounts.Of(a)
+	return known.Name
 }
 
 // displayName is NameOf for messages. It returns the number if the lookup fails.
@@ -365,30 +373,35 @@ func (c *Client) displayName(ctx context.Context, a Account) string {
 
 // infoOf returns the name and currency of an account, which never change. It queries the bank only
 // if they are not cached. Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
-func (c *Client) infoOf(ctx context.Context, a Account) (accountIdentity, error) {
-	if info, ok := c.accounts.of(a); ok {
+func (c *Client) infoOf(ctx context.Context, a Account) (namecache.Identity, error) {
+	if info, ok := c.accounts.Of(a); ok {
 		return info, nil
 	}
 	infos, err := c.describe(ctx, identityOnly, a)
 	if err == nil && len(infos) == 0 {
-		err = c.noAccount(a)
+		err = c.view.NoAccount(a)
 	}
 	if err != nil {
-		return accountIdentity{}, err
+		return namecache.Identity{}, err
 	}
-	return accountIdentity{infos[0].Name, infos[0].Currency}, nil
+	return namecache.Identity{Name: infos[0].Name, Currency: infos[0].Currency}, nil
 }
 
 // OwnerOf returns the owner of an account, which is the text before the first colon of its name. It
 // returns "" for a founding account or a company account.
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
-func (c *Client) OwnerOf(ctx context.Context, a Account) (string, error) {
+func (p private) OwnerOf(ctx context.Context, a Account) (string, error) {
 	if shard.Account(a).Series() == 0 {
 		return "", nil
 	}
-	info, err := c.infoOf(ctx, a)
+	info, err := p.c.infoOf(ctx, a)
 	return shard.OwnerOf(info.Name), err
+}
+
+// viewer returns the rules for what an owner may see. With "", they hide nothing.
+func (c *Client) viewer(owner string) ownership.Viewer {
+	return ownership.Viewer{Bank: private{c}, Owner: owner}
 }
 
 // The company accounts that every bank has.
@@ -429,7 +442,7 @@ func (c *Client) requireNames(ctx context.Context, accounts []Account) (map[Acco
 	names := make(map[Account]string, len(distinct))
 	var unknown []Account
 	for _, a := range distinct {
-		info, known := c.accounts.of(a)
+		info, known := c.accounts.Of(a)
 		name := cmp.Or(c.Books().nameOf(ctx, a), info.Name)
 		if name == "" {
 			name = a.String()
@@ -450,7 +463,7 @@ func (c *Client) requireNames(ctx context.Context, accounts []Account) (map[Acco
 	}
 	if err != nil { // some clusters may have answered; the other accounts keep their numbers
 		for _, a := range unknown {
-			info, _ := c.accounts.of(a)
+			info, _ := c.accounts.Of(a)
 			names[a] = cmp.Or(info.Name, names[a])
 		}
 	}

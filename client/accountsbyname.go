@@ -130,7 +130,7 @@ func (r namesReader) read(ctx context.Context, names []string, at time.Time) ([]
 // names that are not cached.
 func (r namesReader) find(ctx context.Context, names []string) (map[Account]string, error) {
 	cached := make([]Account, len(names))
-	r.c.accounts.fill(cached, names)
+	r.c.accounts.Fill(cached, names)
 	named := make(map[Account]string, len(names))
 	var unknown []string
 	for i, name := range names {
@@ -141,7 +141,7 @@ func (r namesReader) find(ctx context.Context, names []string) (map[Account]stri
 		}
 	}
 	found, err := r.lookUp(ctx, query.AccountsArgs{Names: unknown}, identityOnly)
-	r.c.accounts.note(found)
+	r.c.accounts.Note(found)
 	for i := range found {
 		named[found[i].Number()] = found[i].Name
 	}

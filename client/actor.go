@@ -11,10 +11,6 @@ import (
 // Actor says who made a change.
 type Actor = api.Actor
 
-// OwnerActor is the Actor.By of every token with an owner. Such a token's name may identify a
-// customer, and actors cannot be erased.
-const OwnerActor = "owner"
-
 // ActingFor returns a context for requests that this program makes on behalf of the named caller.
 // The bank records that name with each change, next to the name of the client's own token. The name
 // grants no rights. It cannot be erased, so it must not identify a customer.
@@ -25,12 +21,4 @@ func ActingFor(ctx context.Context, name string) (context.Context, error) {
 		return ctx, &Error{Code: CodeUsage, Phase: "change", Message: err.Error()}
 	}
 	return conn.WithCaller(ctx, name), nil
-}
-
-// VisibleActor returns an actor if the caller may see it. An owner sees none.
-func (g Gateway) VisibleActor(a Actor) Actor {
-	if g.Owner != "" {
-		return Actor{}
-	}
-	return a
 }

@@ -2,10 +2,10 @@ package client
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 
+	"raftbank/api"
+	"raftbank/internal/client/holdstate"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -71,25 +71,12 @@ func (q *Adjustment) hold(ctx context.Context, c *Client) (holdRef, error) {
 		return h, nil
 	}
 	info, err := c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, Unplaced: true})
-	if err = Adjustable(info, err); err != nil {
+	if err = holdstate.Adjustable(info, err); err != nil {
 		return holdRef{}, err
 	}
 	h := holdRef{q.Hold, info.Payer(), info.Payee(), shard.CurrencyOf(Currency(info.Currency)), info.Row}
 	c.accounts.noteHold(h)
 	return h, nil
-}
-
-// Adjustable converts the results of SelectHold with HoldQuery.Unplaced to the error that AdjustHold
-// returns without sending anything. It is for programs that look at the hold first, as a Gateway does.
-func Adjustable(h HoldInfo, err error) error {
-	switch {
-	case errors.Is(err, ErrNoHold):
-		return &Error{Code: CodeUnavailable, Cause: CauseHoldNotPlaced, Phase: "route", Retryable: true,
-			Message: fmt.Sprintf("%v; if it is still on its way, retry with the same id", err)}
-	case err == nil && !h.Placed():
-		return &Error{Code: CodeRefused, Reason: ReasonNoHold, Phase: "route", Message: "cannot adjust the hold: it was " + h.Status}
-	}
-	return err
 }
 
 // AdjustedHold is a hold and its adjustments, read at the same instant.
@@ -120,7 +107,7 @@ func (c *Client) HoldAdjustments(ctx context.Context, id ID, from Account) (Adju
 
 // resolveAdjustment completes the result of Resolve or Cancel for an adjustment that was accepted.
 func (c *Client) resolveAdjustment(ctx context.Context, res *Result) error {
-	t, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
+	t, err := withCurrentTable(c, func(c *Client) (api.ShardTransfer, error) {
 		home, _ := c.routes.Shard(shard.Account(res.Transfer.From))
 		return c.askTransfer(ctx, home, 0, res.Transfer.ID)
 	})

@@ -26,53 +26,18 @@ type (
 	HistoryLine    = api.HistoryLine    // one line of an account's statement
 	HoldInfo       = api.HoldInfo       // the state of a hold
 	AdjustmentInfo = api.AdjustmentInfo // an accepted adjustment of a hold
-	ShardTransfer  = api.ShardTransfer  // what one shard has recorded under a transfer's id
-	Entry          = api.Entry          // one row of a server's history
-	Freshness      = api.Freshness      // how up to date the answer to a read is
 )
 
-// Requests and answers of the operator's methods. For the fields and methods of each, run: go doc
-// raftbank/api.NAME
+// Requests and answers of Audit, AuditAt, Forecast and Grow. For the fields and methods of each, run:
+// go doc raftbank/api.NAME
 type (
-	Status          = api.Status          // the state of the whole bank
-	ShardStatus     = api.ShardStatus     // the state of one cluster
-	BrokenLink      = api.BrokenLink      // one server cannot connect to another
-	ServerStatus    = api.ServerStatus    // one server's view of itself
-	Capacity        = api.Capacity        // how full and how busy the clusters are
-	ClusterCapacity = api.ClusterCapacity // one cluster's part of Capacity
-	Forecast        = api.Forecast        // what a split would give
-	SplitForecast   = api.SplitForecast   // one split of a Forecast
-	Audit           = api.Audit           // the total of the bank at one cut through all clusters' logs
-	ShardAudit      = api.ShardAudit      // one cluster's part of an audit
-	Total           = api.Total           // the sum of the balances in one currency
-	Check           = api.Check           // the result of the conservation check
-	IDCheck         = api.IDCheck         // the result of the search for ids that have paid more than once
-	ReusedID        = api.ReusedID        // one such id
-	ShardCheck      = api.ShardCheck      // one cluster's part of the check
-	ServerCheck     = api.ServerCheck     // one server's part of the check
-	HashAt          = api.HashAt          // a state hash at an index
-	DatastoreQuery  = api.DatastoreQuery  // selects rows of a server's history
-	Datastore       = api.Datastore       // the rows that the servers have applied
-	ServerDatastore = api.ServerDatastore // the rows that one server has applied
-	InDoubt         = api.InDoubt         // every unfinished cross-shard transfer of the bank
-	InDoubtShard    = api.InDoubtShard    // which server supplied one cluster's part of that list
-	InDoubtTransfer = api.InDoubtTransfer // a prepared transfer that is not finished at a shard
-	Explain         = api.Explain         // the timeline of a transfer on all servers
-	ExplainEvent    = api.ExplainEvent    // one line of a transfer's timeline
-	ServerExplain   = api.ServerExplain   // what one server has recorded about a transfer
-	BackupOptions   = api.BackupOptions   // how a backup is taken
-	Backup          = api.Backup          // a completed backup
-	ReplaceRequest  = api.ReplaceRequest  // asks for the next step of replacing a server
-	ReplaceReply    = api.ReplaceReply    // the progress of a replacement
-	UpgradeOptions  = api.UpgradeOptions  // an operator's decisions for an upgrade
-	Upgrade         = api.Upgrade         // the progress of a rolling upgrade
-	VersionInUse    = api.VersionInUse    // a version of raftbank with the servers that run it
-	Split           = api.Split           // describes a new cluster
-	SplitServer     = api.SplitServer     // a server of a new cluster
-	Growth          = api.Growth          // the state of a split
-	GrowStage       = api.GrowStage       // how far a split is
-	SplitStatus     = api.SplitStatus     // a split that has been planned and is not finished
-	LearnerStatus   = api.LearnerStatus   // the progress of a new cluster's server
+	Audit          = api.Audit          // the total of the bank at one cut through all clusters' logs
+	PastAudit      = api.PastAudit      // the whole bank as it was at a past time
+	AuditAtOptions = api.AuditAtOptions // how AuditAt waits
+	Forecast       = api.Forecast       // what a split would give
+	Split          = api.Split          // describes a new cluster
+	SplitServer    = api.SplitServer    // a server of a new cluster
+	Growth         = api.Growth         // the state of a split
 )
 
 // States of an account, which package api explains.
@@ -164,26 +129,6 @@ const (
 	LineHoldEnded    = api.LineHoldEnded
 
 	LineHoldLowered = api.LineHoldLowered
-)
-
-// Phases of a replacement, in their order. Package api explains them.
-const (
-	ReplaceWaiting   = api.ReplaceWaiting
-	ReplaceRemoved   = api.ReplaceRemoved
-	ReplaceLearner   = api.ReplaceLearner
-	ReplaceStreaming = api.ReplaceStreaming
-	ReplacePromoted  = api.ReplacePromoted
-)
-
-// Stages of a split, in their order. Package api explains them.
-const (
-	GrowNotStarted = api.GrowNotStarted
-	GrowPlanned    = api.GrowPlanned
-	GrowCopying    = api.GrowCopying
-	GrowHandover   = api.GrowHandover
-	GrowAnnouncing = api.GrowAnnouncing
-	GrowDone       = api.GrowDone
-	GrowCancelled  = api.GrowCancelled
 )
 
 // ParseID reads a ULID (26 characters) or a UUID (with or without dashes).

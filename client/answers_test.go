@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"raftbank/api"
 	"raftbank/internal/serverapi"
 )
 
@@ -12,7 +13,7 @@ import (
 // including those of nested types. These are the types that differ between the two.
 func TestAnswersHaveTheServersFields(t *testing.T) {
 	for _, c := range []struct{ server, client any }{
-		{serverapi.History{}, History{}}, {serverapi.ShardAudit{}, ShardAudit{}},
+		{serverapi.History{}, History{}}, {serverapi.ShardAudit{}, api.ShardAudit{}},
 	} {
 		server := reflect.TypeOf(c.server)
 		compareJSON(t, server.Name(), server, reflect.TypeOf(c.client))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -44,7 +45,7 @@ func TestAuditReportsAWrongTotalAsAViolation(t *testing.T) {
 		if len(r.Body) == 0 {
 			return nil
 		}
-		var v ShardAudit
+		var v api.ShardAudit
 		err := json.Unmarshal(r.Body, &v)
 		if v.Shard == 2 {
 			v.Totals[0].Customers = "103"

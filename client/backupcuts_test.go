@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -39,18 +40,18 @@ func TestAnAuditOutlastsBackups(t *testing.T) {
 		n.set(func() { n.editReply = voidEvenNumbers }) // each backup needs two attempts
 		dir := t.TempDir()
 		for range 40 {
-			_, err := c.Backup(t.Context(), dir, BackupOptions{})
+			_, err := c.copier().BackupTo(t.Context(), backup.Plain(backup.Dir(dir)), opsapi.BackupOptions{})
 			require.NoError(t, err)
 		}
 		for range 40 { // these fail after their cut
-			b, err := c.BackupTo(t.Context(), backup.Plain(fullStore{backup.Dir(dir)}), BackupOptions{})
+			b, err := c.copier().BackupTo(t.Context(), backup.Plain(fullStore{backup.Dir(dir)}), opsapi.BackupOptions{})
 			require.Error(t, err)
 			require.Greater(t, b.Cut, uint32(80))
 		}
 
 		// The audit's closing balances can still be read.
 		accounts := 0
-		require.NoError(t, c.Closing(t.Context(), a.Epoch, func(page []AccountInfo) error { accounts += len(page); return nil }))
+		require.NoError(t, c.balances().Closing(t.Context(), a.Epoch, func(page []AccountInfo) error { accounts += len(page); return nil }))
 		require.GreaterOrEqual(t, accounts, 20)
 	})
 }

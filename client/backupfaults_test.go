@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/proof"
 )
@@ -72,19 +73,19 @@ func TestBackupRecopiesExactlyTheDeletedRowsWithoutTheIdentity(t *testing.T) {
 		s, ctx := newWriteOnlyStore(t), t.Context()
 		for range 3 {
 			must(c.TransferBatch(ctx, []Transfer{{From: 2, To: 3, Amount: Units(1)}}))
-			must(c.BackupTo(ctx, s, BackupOptions{}))
+			must(c.copier().BackupTo(ctx, s, opsapi.BackupOptions{}))
 		}
 		for _, f := range must(backup.ListRows(ctx, s)).Files() {
 			// A file that only one listing misses is not copied again.
 			s.unlisted = f.Name // as if a prune were running
-			b := must(c.BackupTo(ctx, s, BackupOptions{}))
+			b := must(c.copier().BackupTo(ctx, s, opsapi.BackupOptions{}))
 			require.Zero(t, b.New, "one listing missed %s", f.Name)
 			require.Zero(t, b.Recopied, "one listing missed %s", f.Name)
 
 			// A deleted file is copied again, with the same content.
 			content := must(backup.ReadFile(ctx, s.Dir, f.Name))
 			must(0, s.Remove(ctx, f.Name))
-			b = must(c.BackupTo(ctx, s, BackupOptions{}))
+			b = must(c.copier().BackupTo(ctx, s, opsapi.BackupOptions{}))
 			require.Equal(t, f.To-f.From, b.Recopied, "%s was deleted", f.Name)
 			require.Equal(t, b.Recopied, b.New, "%s was deleted", f.Name)
 			require.Equal(t, content, must(backup.ReadFile(ctx, s.Dir, f.Name)), "%s was deleted", f.Name)
@@ -107,7 +108,7 @@ func TestRecipientsOfInterruptedBackupsAndConcurrentPrunesAreKept(t *testing.T) 
 				}
 				return nil
 			}
-			b, _ := c.BackupTo(ctx, s, BackupOptions{})
+			b, _ := c.copier().BackupTo(ctx, s, opsapi.BackupOptions{})
 			require.Equal(t, want, fmt.Sprint(b.Recipients))
 		}
 		record := func(r backup.Recipients) error {
@@ -133,11 +134,11 @@ func TestBackupIsSignedEvenIfTheHeadCannotBeReplaced(t *testing.T) {
 			}
 			return nil
 		}
-		o := BackupOptions{SigningKeyFile: filepath.Join(t.TempDir(), "key"), CheckpointDir: t.TempDir()}
+		o := opsapi.BackupOptions{SigningKeyFile: filepath.Join(t.TempDir(), "key"), CheckpointDir: t.TempDir()}
 		must(proof.CreateKey(o.SigningKeyFile))
 
 		// The backup reports that, and still signs a checkpoint for each cluster.
-		b, err := c.BackupTo(t.Context(), s, o)
+		b, err := c.copier().BackupTo(t.Context(), s, o)
 		require.Len(t, b.Checkpoints, 2)
 		require.Contains(t, fmt.Sprint(err), "HEAD must stay replaceable")
 	})
@@ -163,7 +164,7 @@ func TestInterruptedBackupGivesUpAStalledUpload(t *testing.T) {
 		}
 
 		// The backup ends long before the upload would.
-		_, err := c.BackupTo(ctx, s, BackupOptions{})
+		_, err := c.copier().BackupTo(ctx, s, opsapi.BackupOptions{})
 		require.ErrorIs(t, err, context.Canceled)
 		require.LessOrEqual(t, time.Since(began), 7*time.Second)
 	})

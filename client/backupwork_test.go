@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -53,13 +54,13 @@ func TestBackupReadsOnlyNewRowsInGrowingPages(t *testing.T) {
 		// The pages of a large backup grow to their limit.
 		pay(800)
 		dir := t.TempDir()
-		first := must(c.Backup(t.Context(), dir, BackupOptions{}))
+		first := must(c.copier().BackupTo(t.Context(), backup.Plain(backup.Dir(dir)), opsapi.BackupOptions{}))
 		require.Equal(t, 8192, largest)
 
 		// The next backup fetches only what is new.
 		pay(1)
 		b.set(func() { rows = 0 })
-		second := must(c.BackupTo(t.Context(), headOnlyStore{backup.Dir(dir)}, BackupOptions{SkipListing: true}))
+		second := must(c.copier().BackupTo(t.Context(), headOnlyStore{backup.Dir(dir)}, opsapi.BackupOptions{SkipListing: true}))
 		// Each cluster also returns the last row of the earlier backup, for comparison.
 		added := int(second.Rows - first.Rows)
 		require.NotZero(t, added)

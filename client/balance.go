@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"raftbank/internal/client/balances"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -36,46 +37,8 @@ type AccountBalance struct {
 	Shortfall Amount `json:"shortfall,omitzero"`
 	// MaxBalance is the maximum balance, or "" if the account has none.
 	MaxBalance string `json:"max_balance,omitempty"`
-	// Shard is the account's cluster. BalanceAt leaves it 0.
+	// Shard is the account's cluster.
 	Shard int `json:"-"`
-}
-
-// ReplicaBalance is an account as one replica has applied it.
-type ReplicaBalance struct {
-	Server     int    `json:"server"`
-	Role       string `json:"role"` // leader, follower, candidate or unknown
-	Term       uint64 `json:"term"`
-	Applied    uint64 `json:"applied"`
-	Behind     uint64 `json:"behind"` // log entries behind the most advanced replica that answered
-	Balance    string `json:"balance"`
-	Available  string `json:"available"`
-	PendingIn  string `json:"pending_in"`
-	PendingOut string `json:"pending_out"`
-	Up         bool   `json:"up"`
-}
-
-// Balance is the result of Client.Replicas: a strong read of an account, and each replica's copy of
-// it.
-type Balance struct {
-	Account    string           `json:"account"`
-	Name       string           `json:"name,omitempty"`
-	Shard      int              `json:"shard"`
-	Cluster    string           `json:"cluster"`
-	Currency   string           `json:"currency,omitempty"`
-	State      AccountState     `json:"state,omitempty"`
-	Version    uint32           `json:"version,omitempty"`
-	Balance    string           `json:"balance"`
-	Available  string           `json:"available"`
-	Held       string           `json:"held,omitempty"`
-	CreditLine string           `json:"credit_line,omitempty"`
-	PendingIn  string           `json:"pending_in"`
-	PendingOut string           `json:"pending_out"`
-	Strong     bool             `json:"strong"` // if false, the strong read failed, and the amounts are the most advanced replica's
-	Replicas   []ReplicaBalance `json:"replicas"`
-	Error      *Error           `json:"error,omitempty"`
-	// Shortfall and MaxBalance are as in AccountBalance.
-	Shortfall  Amount `json:"shortfall,omitzero"`
-	MaxBalance string `json:"max_balance,omitempty"`
 }
 
 // Balance reads an account from its cluster's leader. The read is linearizable: it includes every
@@ -130,7 +93,7 @@ func (c *Client) leaderBalance(ctx context.Context, a Account, read balanceReade
 	b.Shard = int(s)
 	switch {
 	case err == nil && !b.Exists:
-		return b, c.noAccount(a)
+		return b, c.view.NoAccount(a)
 	case err == nil && shard.Account(a).Series() != 0:
 		b.Name = c.displayName(ctx, a)
 	}
@@ -163,16 +126,20 @@ func (c *Client) settledBalance(ctx context.Context, q session.Call, a Account) 
 }
 
 // BalanceAt reads an account from server s, which need not be the leader. The result is what that
-// server has applied, so it may be stale.
+// server has applied, so it may be stale. If s is 0, it is Client.Balance. The caller passes the view,
+// so that its conn.Follow starts over after a split.
 //
 // Errors: ErrClosed, ErrUnavailable; ErrRefused if the server does not have the account.
-func (c *Client) BalanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
-	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.balanceAt(ctx, s, a) })
+func (p private) BalanceAt(ctx context.Context, v *conn.View, s int, a Account) (AccountBalance, error) {
+	if s == 0 {
+		return p.c.at(v).Balance(ctx, a)
+	}
+	return withCurrentTable(p.c.at(v), func(c *Client) (AccountBalance, error) { return c.balanceAt(ctx, s, a) })
 }
 
 func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
-		return AccountBalance{Account: a}, c.noAccount(a)
+		return AccountBalance{Account: a}, c.view.NoAccount(a)
 	}
 	_, _ = c.view.FindServer(ctx, s) // for a server of a new cluster; the request reports an unknown one
 	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Stale: true, Ticks: conn.SurveyTicks}, a)
@@ -221,4 +188,17 @@ func roleText(role uint8) string {
 		return names[role]
 	}
 	return "unknown"
+}
+
+// BankAccount returns a company account's balance in each currency, added up over all clusters. The
+// clusters are read at slightly different moments; ClosingAt has the exact balances at one
+// time.
+//
+// Errors: ErrClosed, ErrUnavailable.
+func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
+	return c.balances().Company(ctx, a)
+}
+
+func (c *Client) balances() balances.Reader {
+	return balances.Reader{View: c.view, CompanyName: c.Books().nameOf}
 }

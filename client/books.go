@@ -169,7 +169,7 @@ func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
 // Close locks the books through a day that has ended: payments with an effective date up to that
 // day are refused with ErrPeriodLocked. Once Close returns, the reports of those days no longer
 // change, even if the reader has other time zone data or an account gets another type. Close waits
-// up to DefaultAuditWait for transfers in progress. Closing a day that is closed changes nothing.
+// up to 30 s for transfers in progress. Closing a day that is closed changes nothing.
 //
 // Errors: ErrClosed; *Error: usage, also before SetTimeZone; unavailable.
 func (b Books) Close(ctx context.Context, through string) (Chart, error) {
@@ -276,7 +276,7 @@ func setZone(u *chart.Update, copies []chart.Copy) error {
 	// No payment is older than the bank, so the calendar starts just before the bank was founded.
 	u.Calendar = z.Calendar(foundedNs(copies, nowNs)-2*ledger.DayNs, last.OverNs())
 	u.EndNs = z.EndOf(u.Entry.Day)
-	if u.EndNs > nowNs+int64(auditAhead) {
+	if u.EndNs > nowNs+int64(conn.MaxAhead) {
 		return badBooks("cannot close %s before it has ended: it is %s in the bank's time zone, %s", dateOf(u.Entry.Day), dateOf(z.DayOf(nowNs)), z)
 	}
 	return nil
@@ -297,6 +297,9 @@ func (b Books) recordOffsets(ctx context.Context) error {
 	return err
 }
 
+// finalityPause separates two checks whether a time is final.
+const finalityPause = 20 * time.Millisecond
+
 // updateError converts an error of package chart.
 func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 	refused := func(reason Reason, format string, args ...any) *Error {
@@ -308,7 +311,7 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 	case errors.Is(err, chart.ErrRefundLevel):
 		return needsBooksLevel("setting an account to not refundable is")
 	case errors.Is(err, chart.ErrNeverRefundable):
-		return badBooks("%s cannot be refundable: %s", e.Text, WhyNotRefundable)
+		return badBooks("%s cannot be refundable: the right refund cannot pay from @world, @fx, an asset account or an account without a type", e.Text)
 	case errors.Is(err, chart.ErrNoRefund):
 		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is not refundable. To change it: raftbank account set %s --refundable true", e.Text, cmdline.Word(e.Text)))
 	case errors.Is(err, chart.ErrPayoutLevel):
@@ -342,13 +345,13 @@ type finalWait struct{ since time.Time }
 
 // pause waits before the next round, or returns an error if the call has waited long enough.
 func (w finalWait) pause(ctx context.Context, step chart.Step) error {
-	if time.Since(w.since) < DefaultAuditWait {
+	if time.Since(w.since) < api.DefaultAuditWait {
 		select {
-		case <-time.After(auditPause):
+		case <-time.After(finalityPause):
 			return nil
 		case <-ctx.Done():
 		}
 	}
 	return &Error{Code: CodeUnavailable, Phase: "read", Shard: int(step.Waiting), Retryable: true, Hint: "check the servers: raftbank status", ContextErr: ctx.Err(),
-		Message: fmt.Sprintf("%s is not final on %s yet: a transfer is unfinished there, or its clock is behind. Repeat the request", instantText(time.Unix(0, step.FinalNs)), step.Waiting)}
+		Message: fmt.Sprintf("%s is not final on %s yet: a transfer is unfinished there, or its clock is behind. Repeat the request", conn.InstantText(time.Unix(0, step.FinalNs)), step.Waiting)}
 }

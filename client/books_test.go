@@ -74,7 +74,7 @@ func TestCompanyAccountsOpenOnceOnEveryCluster(t *testing.T) {
 		// Only SetType changes an account's type.
 		_, err := c.Books().OpenAccount(ctx, "@vat", Asset)
 		require.ErrorIs(t, err, ErrOtherSettings, "opening with another type")
-		a := ok[CompanyAccount](t)(c.Books().SetType(ctx, "@bank:main", Asset))
+		a := ok[CompanyAccount](t)(c.Books().ChangeAccount(ctx, "@bank:main", CompanySettings{Type: Asset}))
 		require.Equal(t, Asset, a.Type)
 		require.False(t, a.Refundable)
 		require.True(t, opened[2].Refundable)

@@ -69,11 +69,11 @@ func (b Books) finalizePeriod(ctx context.Context, p Period) (m moment, err erro
 	m.Span.KnownNs = chart.NewestNs(first)
 	todayNs, whole := max(time.Now().UnixNano(), m.Span.KnownNs), true
 	if !p.KnownAt.IsZero() {
-		if unixNs(p.KnownAt) > todayNs+int64(auditAhead) {
-			return m, badBooks("known_at %s is in the future: choose a time that has passed", instantText(p.KnownAt))
+		if conn.UnixNs(p.KnownAt) > todayNs+int64(conn.MaxAhead) {
+			return m, badBooks("known_at %s is in the future: choose a time that has passed", conn.InstantText(p.KnownAt))
 		}
-		whole = unixNs(p.KnownAt) >= lastLockChangeNs(chart.Longest(first))
-		m.Span.KnownNs, todayNs = max(unixNs(p.KnownAt), 1), max(unixNs(p.KnownAt), 1)
+		whole = conn.UnixNs(p.KnownAt) >= lastLockChangeNs(chart.Longest(first))
+		m.Span.KnownNs, todayNs = max(conn.UnixNs(p.KnownAt), 1), max(conn.UnixNs(p.KnownAt), 1)
 	}
 	copies := first
 	for wait := (finalWait{since: time.Now()}); ; {

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 
+	"raftbank/api"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
@@ -52,9 +53,9 @@ func (c *Client) release(k *call) {
 }
 
 // stepsOf converts the steps of a finished call.
-func stepsOf(k *conn.Call) (steps []Step) {
+func stepsOf(k *conn.Call) (steps []api.Step) {
 	for _, s := range k.Steps {
-		step := Step{At: s.At, Actor: "client", Text: s.Text, Kind: stepKinds[s.Kind], Request: s.Request}
+		step := api.Step{At: s.At, Actor: "client", Text: s.Text, Kind: stepKinds[s.Kind], Request: s.Request}
 		if s.Actor != 0 {
 			step.Actor = s.Actor.String()
 		}
@@ -67,6 +68,6 @@ func stepsOf(k *conn.Call) (steps []Step) {
 }
 
 // stepKinds has the public code of each kind of the engine's steps.
-var stepKinds = [...]StepKind{
-	session.StepSent: StepSent, session.StepVotedYes: StepVotedYes, session.StepVotedNo: StepVotedNo, session.StepRefused: StepRefused,
+var stepKinds = [...]api.StepKind{
+	session.StepSent: api.StepSent, session.StepVotedYes: api.StepVotedYes, session.StepVotedNo: api.StepVotedNo, session.StepRefused: api.StepRefused,
 }

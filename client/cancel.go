@@ -30,18 +30,18 @@ func (c *Client) Cancel(ctx context.Context, id ID) (Result, error) {
 	return c.cancel(ctx, id, ledger.ReasonCancelled)
 }
 
-// missingReasons are the reasons, besides a cancellation, that Refuse can record in a tombstone.
+// missingReasons are the reasons, besides a cancellation, that refuse can record in a tombstone.
 var missingReasons = map[Reason]ledger.Reason{
 	ReasonNoAccount: ledger.ReasonNoAccount, ReasonNoHold: ledger.ReasonNoHold, ReasonNoPayment: ledger.ReasonNoPayment,
 }
 
-// Refuse is Cancel for the id of a request that got a final refusal without being sent. If the id was
+// refuse is Cancel for the id of a request that got a final refusal without being sent. If the id was
 // unused, everything that is sent under it later is refused, even after the cause has gone away. The
 // bank keeps the reasons ReasonNoAccount, ReasonNoHold and ReasonNoPayment. For any other, and below
 // format level 2, it records ReasonCancelled.
 //
 // Errors: as those of Cancel.
-func (c *Client) Refuse(ctx context.Context, id ID, why Reason) (Result, error) {
+func (c *Client) refuse(ctx context.Context, id ID, why Reason) (Result, error) {
 	if !errcode.Of(why).Final() || why == ReasonCancelled {
 		return Result{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("an id cannot be refused for %q; give a reason such as %s, or call Cancel", why, ReasonNoAccount)}
 	}

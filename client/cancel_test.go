@@ -68,7 +68,7 @@ func TestRefuseKeepsFirstAnswer(t *testing.T) {
 		for _, first := range []Reason{ReasonNoAccount, ReasonNoHold, ReasonCancelled} {
 			// Use up a new id. Only Cancel may give the reason "cancelled".
 			id := NewID()
-			r, err := c.Refuse(t.Context(), id, first)
+			r, err := c.refuse(t.Context(), id, first)
 			if first == ReasonCancelled {
 				apiError(t, err, CodeUsage)
 				r, err = c.Cancel(t.Context(), id)
@@ -81,7 +81,7 @@ func TestRefuseKeepsFirstAnswer(t *testing.T) {
 			across, _ := c.Transfer(t.Context(), Transfer{ID: id, From: 1, To: 12, Amount: Units(1)})
 			resolved, _ := c.Resolve(t.Context(), id)
 			cancelled, _ := c.Cancel(t.Context(), id)
-			refused, _ := c.Refuse(t.Context(), id, ReasonNoAccount)
+			refused, _ := c.refuse(t.Context(), id, ReasonNoAccount)
 			for i, r := range []Result{within, across, resolved, cancelled, refused} {
 				require.Equal(t, Aborted, r.Outcome, "%s, answer %d", first, i)
 				require.Equal(t, first, r.Reason, "%s, answer %d", first, i)

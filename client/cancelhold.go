@@ -79,7 +79,7 @@ func (c *Client) checkHoldOf(id ID, from Account) error {
 		return &Error{Code: CodeUsage, Phase: "route", Message: "the request requires the id of a hold and its payer, which must be a customer account"}
 	}
 	if _, ok := c.routes.Shard(shard.Account(from)); !ok {
-		return c.noAccount(from)
+		return c.view.NoAccount(from)
 	}
 	return nil
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"raftbank/api"
 )
 
 // An error's text may quote user input or a server, so it must not affect the error's code.
@@ -42,7 +44,7 @@ func TestStatusHasCauses(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		// Server 1 introduces itself as server 7, as if it had another configuration.
 		n.set(func() { n.helloAs[1] = 7 })
-		v, err := c.Status(t.Context())
+		v, err := c.inspector().Status(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, CauseOtherConfiguration, v.Shards[0].Servers[0].Cause)
 		require.Empty(t, v.Shards[0].Servers[1].Cause)
@@ -54,16 +56,16 @@ func TestStepsHaveKinds(t *testing.T) {
 		for _, x := range []struct {
 			to, amount uint64
 			request    string
-			answer     StepKind
-		}{{2, 100, "TRANSFER", StepRefused}, {11, 100, "PREPARE", StepVotedNo}, {11, 1, "PREPARE", StepVotedYes}} {
-			steps, answer := tryTransfer(t, c, 1, x.to, x.amount).Steps, StepKind("")
+			answer     api.StepKind
+		}{{2, 100, "TRANSFER", api.StepRefused}, {11, 100, "PREPARE", api.StepVotedNo}, {11, 1, "PREPARE", api.StepVotedYes}} {
+			steps, answer := tryTransfer(t, c, 1, x.to, x.amount).Steps, api.StepKind("")
 			for _, s := range steps {
 				if s.Actor == "C1" && answer == "" {
 					answer = s.Kind
 				}
 			}
 			first := steps[0]
-			require.Equal(t, StepSent, first.Kind, "%d to %d", x.amount, x.to)
+			require.Equal(t, api.StepSent, first.Kind, "%d to %d", x.amount, x.to)
 			require.Equal(t, x.request, first.Request, "%d to %d", x.amount, x.to)
 			require.Equal(t, "C1", first.To, "%d to %d", x.amount, x.to)
 			require.Equal(t, x.answer, answer, "%d to %d", x.amount, x.to)

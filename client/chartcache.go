@@ -212,7 +212,7 @@ func (b Books) findName(ctx context.Context, a Account) (string, error) {
 		c, _ = b.c.chart.fresh(b.c.view.Bank()) // an older name is good enough for display
 	}
 	if c.Chart == nil || c.Chart.Account(number) == nil {
-		return "", cmp.Or[error](err, b.c.noAccount(a))
+		return "", cmp.Or[error](err, b.c.view.NoAccount(a))
 	}
 	return c.Chart.Account(number).Name, nil
 }

@@ -23,7 +23,7 @@ func TestCheckIDs(t *testing.T) {
 		check := func(when, want string) {
 			t.Helper()
 			<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
-			v, err := c.CheckIDs(t.Context())
+			v, err := c.auditor().CheckIDs(t.Context())
 			got := fmt.Sprint(v.Payments, v.Reused)
 			require.NoError(t, err, when)
 			require.Equal(t, want, got, when)
@@ -57,7 +57,7 @@ func TestCheckIDs(t *testing.T) {
 
 		// The check needs every cluster.
 		n.set(func() { n.bank.Status[2] = wire.StatusNotReady })
-		_, err = c.CheckIDs(t.Context())
+		_, err = c.auditor().CheckIDs(t.Context())
 		require.ErrorIs(t, err, ErrUnavailable, "without a cluster")
 	})
 }

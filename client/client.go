@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/decimals"
+	"raftbank/internal/client/internals"
 	"raftbank/internal/core/shard"
 )
 
@@ -26,12 +27,12 @@ type Client struct {
 
 // shared is the state that a client keeps across versions of the placement table.
 type shared struct {
+	handle
 	o         Options
 	accounts  accountCache
 	decimals  *decimals.Cache
 	chart     chartCache
 	refunding refundQueues
-	tokens    *tokenLists
 	holdWait  time.Duration // how long a lookup on all clusters waits for the slow ones
 	calls     sync.Pool     // finished *call values, for reuse
 }
@@ -60,18 +61,19 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &shared{o: o, tokens: newTokenLists(), holdWait: cmp.Or(options.Hook.HoldWait, conn.StragglerWait)}
-	s.accounts.limit = options.Hook.KnownAccounts
+	s := &shared{o: o, holdWait: cmp.Or(options.Hook.HoldWait, conn.StragglerWait)}
+	s.accounts.Limit = options.Hook.KnownAccounts
 	s.decimals = decimals.NewCache(view.Topology, options.Hook.Topology != nil)
 	s.calls.New = func() any { return newCall() }
-	return s.at(view), nil
+	c := s.at(view)
+	s.handle = internals.NewHandle(private{c})
+	return c, nil
 }
 
 // Close shuts the client down and waits for its goroutines. It first spends up to 1 s sending the
 // outcomes of decided transfers to their clusters. Calls in progress return with what is known by
 // then, which may be the outcome Unknown. It is safe to call Close more than once.
 func (c *Client) Close() error {
-	c.tokens.close()
 	c.view.Close()
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // inBubble runs f in a synctest bubble, which has a fake clock, with an in-memory network and a
@@ -192,7 +193,7 @@ func TestConcurrentCallers(t *testing.T) {
 		require.Equal(t, 100, committed)
 
 		// No money was created or lost.
-		out, err := c.CheckConservation(t.Context())
+		out, err := c.auditor().CheckConservation(t.Context())
 		require.NoError(t, err)
 		require.NotNil(t, out.OK)
 		require.True(t, *out.OK)
@@ -219,7 +220,7 @@ func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 		require.Equal(t, 1, e.Shard)
 
 		// A read from one server names that server.
-		_, err = c.BalanceAt(t.Context(), 2, 1)
+		_, err = private{c}.BalanceAt(t.Context(), c.view, 2, 1)
 		e = apiError(t, err, "unavailable")
 		require.True(t, strings.HasPrefix(e.Message, "server 2 of C1 (127.0.0.1:9002) does not answer"), e.Message)
 
@@ -231,7 +232,7 @@ func TestClusterThatIsDownIsReportedAsUnavailable(t *testing.T) {
 // A read from one server connects only to that server. Here it is a follower, which names the leader.
 func TestLeaderIsReachedAtOnceAfterAReadFromAFollower(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
-		follower, err := c.BalanceAt(t.Context(), 2, 1)
+		follower, err := private{c}.BalanceAt(t.Context(), c.view, 2, 1)
 		require.NoError(t, err)
 		require.Equal(t, "follower", follower.Role)
 
@@ -261,7 +262,7 @@ func TestUnknownAndResolve(t *testing.T) {
 		require.Equal(t, "outcome unknown; to find out, run: raftbank resolve "+r.Transfer.ID.String(), e.Message)
 
 		// C1 lists the transfer as in doubt. The list is incomplete without C2.
-		doubt, err := c.InDoubt(t.Context())
+		doubt, err := c.inspector().InDoubt(t.Context())
 		require.NoError(t, err)
 		require.Len(t, doubt.Transfers, 1)
 		require.NotNil(t, doubt.Error)
@@ -343,43 +344,11 @@ func TestResolveAndCancel(t *testing.T) {
 	})
 }
 
-func TestReplicas(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
-		// With one follower down, the balance is still read from the leader.
-		n.set(func() { n.down[2] = true })
-		b, err := c.Replicas(t.Context(), 1)
-		require.NoError(t, err)
-		require.True(t, b.Strong)
-		require.Equal(t, "10", b.Balance)
-		require.Equal(t, "10", b.Available)
-		require.Len(t, b.Replicas, 3)
-
-		// Each server is listed with its state.
-		require.True(t, b.Replicas[0].Up)
-		require.Equal(t, "leader", b.Replicas[0].Role)
-		require.False(t, b.Replicas[1].Up)
-		require.Equal(t, "follower", b.Replicas[2].Role)
-
-		// Without a leader, the balance may be stale, and comes with an error.
-		n.set(func() { n.bank.Leaders[1] = 0 })
-		b, err = c.Replicas(t.Context(), 1)
-		require.NoError(t, err)
-		require.False(t, b.Strong)
-		require.NotNil(t, b.Error)
-		require.Equal(t, "10", b.Balance)
-		require.Equal(t, "C1 has no leader (2 of 3 servers answer)", b.Error.Message)
-
-		// The error for an unknown account names the bank's range.
-		_, err = c.Replicas(t.Context(), 21)
-		require.Equal(t, "account 21 does not exist: this bank holds 1-20", apiError(t, err, "refused").Message)
-	})
-}
-
 func TestStatusAndExplain(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		// A follower that is down is no error.
 		n.set(func() { n.down[6] = true })
-		st, err := c.Status(t.Context())
+		st, err := c.inspector().Status(t.Context())
 		require.NoError(t, err)
 		require.Len(t, st.Shards, 2)
 		require.NotNil(t, st.Shards[1].Leader)
@@ -396,7 +365,7 @@ func TestStatusAndExplain(t *testing.T) {
 		// Explain shows which servers have recorded each step of a transfer.
 		x := mustTransfer(t, c, 1, 11, 2)
 		<-time.After(30 * time.Millisecond) // on the fake clock; FINISH is sent within 20 ms
-		e, err := c.Explain(t.Context(), x.Transfer.ID)
+		e, err := c.inspector().Explain(t.Context(), x.Transfer.ID)
 		require.NoError(t, err)
 		require.Len(t, e.Servers, 6)
 		require.False(t, e.Servers[5].Up)
@@ -410,17 +379,17 @@ func TestStatusAndExplain(t *testing.T) {
 		require.Equal(t, want, strings.Join(lines, "; "), "timeline")
 
 		// An unknown transfer has no steps.
-		e, _ = c.Explain(t.Context(), NewID())
+		e, _ = c.inspector().Explain(t.Context(), NewID())
 		require.Empty(t, e.Events)
 		require.Equal(t, "none", e.Servers[0].State)
 	})
 }
 
 // editCheckReplies lets change edit each server's reply to CheckConservation.
-func editCheckReplies(n *network, change func(to shard.ServerID, v *ServerCheck)) {
+func editCheckReplies(n *network, change func(to shard.ServerID, v *opsapi.ServerCheck)) {
 	n.set(func() {
 		n.editReply = func(to shard.ServerID, r *wire.Reply) error {
-			var v ServerCheck
+			var v opsapi.ServerCheck
 			if len(r.Body) == 0 || json.Unmarshal(r.Body, &v) != nil || len(v.Totals) == 0 {
 				return nil
 			}
@@ -432,7 +401,9 @@ func editCheckReplies(n *network, change func(to shard.ServerID, v *ServerCheck)
 }
 
 func TestCheckConservation(t *testing.T) {
-	hash := func(index uint64, state string) HashAt { return HashAt{Index: index, State: state, Chain: "c"} }
+	hash := func(index uint64, state string) opsapi.HashAt {
+		return opsapi.HashAt{Index: index, State: state, Chain: "c"}
+	}
 	for _, x := range []struct {
 		name   string
 		change func(n *network)
@@ -446,30 +417,30 @@ func TestCheckConservation(t *testing.T) {
 			"no server of C2 answers (127.0.0.1:9004, 9005, 9006)"},
 		{"no leader", func(n *network) { n.set(func() { n.bank.Leaders[1] = 0 }) }, "null", "cannot compare totals: C1 has no leader"},
 		{"prepared", func(n *network) {
-			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) { v.Prepared = 1 })
+			editCheckReplies(n, func(to shard.ServerID, v *opsapi.ServerCheck) { v.Prepared = 1 })
 		}, "null", "cannot compare totals while transfers are running"},
 		{"wrong total", func(n *network) {
-			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *opsapi.ServerCheck) {
 				if to == 1 {
 					v.Totals[0].Customers = "99"
 				}
 			})
 		}, "false", "customer accounts hold 199, but the company accounts show 200"},
 		{"overdraft", func(n *network) {
-			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *opsapi.ServerCheck) {
 				if to == 5 {
 					v.Negative = 2
 				}
 			})
 		}, "false", "server 5 of C2: 2 accounts have exceeded their credit line at index 1"},
 		{"hashes differ", func(n *network) {
-			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
+			editCheckReplies(n, func(to shard.ServerID, v *opsapi.ServerCheck) {
 				v.Hash = hash(1, map[bool]string{true: "x", false: "s"}[to == 3])
 			})
 		}, "false", "servers 1 and 3 of C1 differ at index 1: state s and x"},
 		{"a lagging server, equal at a common index", func(n *network) {
-			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
-				v.Hashes = []HashAt{hash(64, "y")}
+			editCheckReplies(n, func(to shard.ServerID, v *opsapi.ServerCheck) {
+				v.Hashes = []opsapi.HashAt{hash(64, "y")}
 				v.Hash = hash(70, "s")
 				if to == 3 {
 					v.Hash, v.Applied = hash(66, "z"), 66
@@ -477,11 +448,11 @@ func TestCheckConservation(t *testing.T) {
 			})
 		}, "true", ""},
 		{"a lagging server, different at a common index", func(n *network) {
-			editCheckReplies(n, func(to shard.ServerID, v *ServerCheck) {
-				v.Hashes = []HashAt{hash(64, "y")}
+			editCheckReplies(n, func(to shard.ServerID, v *opsapi.ServerCheck) {
+				v.Hashes = []opsapi.HashAt{hash(64, "y")}
 				v.Hash = hash(70, "s")
 				if to == 3 {
-					v.Hash, v.Hashes = hash(66, "z"), []HashAt{hash(64, "q")}
+					v.Hash, v.Hashes = hash(66, "z"), []opsapi.HashAt{hash(64, "q")}
 				}
 			})
 		}, "false", "servers 1 and 3 of C1 differ at index 64: state y and q"},
@@ -489,7 +460,7 @@ func TestCheckConservation(t *testing.T) {
 		t.Run(x.name, func(t *testing.T) {
 			inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 				x.change(n)
-				out, err := c.CheckConservation(t.Context())
+				out, err := c.auditor().CheckConservation(t.Context())
 				require.NoError(t, err)
 				ok, _ := json.Marshal(out.OK)
 				require.Equal(t, x.want, string(ok))
@@ -556,7 +527,7 @@ func TestWrongServerAtAddress(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		// Server 7 answers at the address of server 1.
 		n.set(func() { n.helloAs[1] = 7 })
-		_, err := c.BalanceAt(t.Context(), 1, 1)
+		_, err := private{c}.BalanceAt(t.Context(), c.view, 1, 1)
 		e := apiError(t, err, "usage")
 		require.Contains(t, e.Message, "the configurations differ: 127.0.0.1:9001 is server 7 of C1, not server 1 of C1")
 
@@ -584,7 +555,7 @@ func TestClose(t *testing.T) {
 		c.Close()
 		_, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
 		require.ErrorIs(t, err, ErrClosed)
-		_, err = c.Status(t.Context())
+		_, err = c.inspector().Status(t.Context())
 		require.ErrorIs(t, err, ErrClosed)
 		require.Zero(t, n.bank.State(2).PreparedCount(), "Close lost a FINISH")
 	})

@@ -16,7 +16,7 @@ type CompanySettings struct {
 	Type AccountType // required to open an account
 	// Refundable, if false, prevents tokens with the right "refund" from paying refunds out of the
 	// account, even if its type changes later. True lifts that restriction, and is a usage error
-	// for the accounts that WhyNotRefundable lists.
+	// for @world, @fx, an asset account or an account without a type.
 	Refundable *bool
 	// Payout, if true, marks an account through which money leaves the company, such as a shop's
 	// sales account, so that an account whose debits are blocked cannot pay it as a fee. Do not mark a
@@ -60,16 +60,9 @@ func similarCompanyName(name string) string {
 	return "@revenue:usage"
 }
 
-// SetType gives a company account another type. Reports that end on a closed day keep the type that
-// the account had at that close, unless it had none.
-//
-// Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
-func (b Books) SetType(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
-	return b.ChangeAccount(ctx, name, CompanySettings{Type: t})
-}
-
-// ChangeAccount changes a company account's type as SetType does, its other settings, or both.
-// When it succeeds, every cluster applies the settings to new payments.
+// ChangeAccount changes a company account's type, its other settings, or both. When it succeeds,
+// every cluster applies the settings to new payments. Reports that end on a closed day keep the type
+// that the account had at that close, unless it had none.
 //
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
 func (b Books) ChangeAccount(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {

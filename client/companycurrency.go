@@ -75,3 +75,13 @@ func isIDTaken(ctx context.Context, c *Client, op ledger.Operation) (bool, error
 	}
 	return false, nil
 }
+
+// checkCurrencyGiven returns a usage error for a part between two company accounts of an empty bank
+// that has no currency. Neither account determines one, so the part would be in the unnamed
+// currency.
+func (c *Client) checkCurrencyGiven(currency Currency, from, to Account) error {
+	if currency == "" && from.OfBank() && to.OfBank() && c.topology.Empty() {
+		return &Error{Code: CodeUsage, Phase: "route", Message: "a transfer between two company accounts needs a currency, for example EUR"}
+	}
+	return nil
+}

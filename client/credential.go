@@ -57,7 +57,7 @@ func (o Options) WithCredential(c *Credential) Options {
 }
 
 // Replace switches to another token. Clients reconnect with it, and resend calls in progress as
-// after any lost connection. Only the token's form is checked here; Client.Verify checks the rest.
+// after any lost connection. Only the token's form is checked here; the servers check the rest.
 //
 // Errors: ErrUnauthorised if the text is not a token; the previous token then stays in use.
 func (c *Credential) Replace(token string) error {

@@ -21,10 +21,3 @@ func (c *Client) currencies() decimals.Table { return decimals.Table{View: c.vie
 func (c *Client) DecimalPlaces(ctx context.Context, code Currency) (digits int, err error) {
 	return c.currencies().DecimalPlaces(ctx, code)
 }
-
-// Decimals returns the decimal places of the bank's custom currencies, and of the standard ones for
-// which it overrides Currency.Digits. It is meant for display: it asks the bank at most every 10 s
-// and waits at most 1 s, so it can lack a new currency. To convert an amount, use DecimalPlaces.
-func (c *Client) Decimals() map[Currency]int {
-	return c.currencies().Decimals()
-}

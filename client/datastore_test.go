@@ -7,16 +7,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // page returns the n-th page (from 0) of a server with six rows. Pages have two rows each, and the
 // newest page comes first.
-func page(n int) ServerDatastore {
-	d := ServerDatastore{Up: true, Total: 6, FirstIndex: 1, Truncated: uint64(4 - 2*n), Next: uint64(4 - 2*n)}
+func page(n int) opsapi.ServerDatastore {
+	d := opsapi.ServerDatastore{Up: true, Total: 6, FirstIndex: 1, Truncated: uint64(4 - 2*n), Next: uint64(4 - 2*n)}
 	for row := uint64(4 - 2*n); row < uint64(6-2*n); row++ {
-		d.Entries = append(d.Entries, Entry{Row: row, Index: row + 1})
+		d.Entries = append(d.Entries, api.Entry{Row: row, Index: row + 1})
 	}
 	return d
 }
@@ -40,7 +42,7 @@ func TestDatastoreInPages(t *testing.T) {
 		})
 
 		// The result has all rows that could be read, oldest first.
-		v, err := c.Datastore(t.Context(), 0, DatastoreQuery{})
+		v, err := c.inspector().Datastore(t.Context(), 0, opsapi.DatastoreQuery{})
 		require.NoError(t, err)
 		require.Len(t, v.Servers, 6)
 		for i, s := range v.Servers {
@@ -63,7 +65,7 @@ func TestDatastoreInPages(t *testing.T) {
 
 		// A limit that fits one page takes one query.
 		clear(asked)
-		v, err = c.Datastore(t.Context(), 1, DatastoreQuery{Limit: 2})
+		v, err = c.inspector().Datastore(t.Context(), 1, opsapi.DatastoreQuery{Limit: 2})
 		require.NoError(t, err)
 		require.Len(t, v.Servers[0].Entries, 2)
 		require.Equal(t, 1, asked[1])

@@ -4,6 +4,14 @@
 //
 // A [Client] is safe for concurrent use, and batches the requests of concurrent callers.
 //
+// # Calls by task
+//
+//   - Accounts: [Client.OpenAccount], [Client.Find], [Client.Balance], [AccountPatch].
+//   - Payments: [Client.Transfer], [Client.TransferBatch], [Client.Refund], [Client.Cancel].
+//   - Holds: [Client.PlaceHold], [Client.CaptureHold], [Client.ReleaseHold].
+//   - Reading: [Client.GetTransfer], [Client.History], [Client.Search], [Client.EventsOf].
+//   - The company's accounts and reports: [Books], [Client.Audit].
+//
 // # Ids and outcomes
 //
 // Every transfer has an id, which is its idempotency key. The same id is never applied twice, and a
@@ -47,20 +55,16 @@
 // # Other packages
 //
 // Values such as [ID] and [Amount], the type [Error], and many results are aliases of types in
-// package [raftbank/api], which documents their fields and methods. Programs need to import only
-// this package.
-//
-// A program that executes requests on behalf of others, as the HTTP API does, applies the rules for
-// owners and retries with [Gateway] and [RefuseMissing].
+// package [raftbank/api], which documents their fields and methods. Most programs need to import
+// only this package. To operate a bank, use the command line.
 //
 // # Where to find things
 //
-// This section is for contributors. A new operation on accounts or payments gets a file here, and
-// sends its requests through package internal/client/conn. The operator's methods, in inspect.go
-// and admin.go, forward to other packages under internal/client.
+// This section is for contributors. This package has the rules that hold for every program: what a
+// request means, how it is encoded, and what its outcome and its retry report. A new operation on
+// accounts or payments gets a file here, and sends its requests through internal/client/conn. What only
+// raftbank's own programs call is not exported; see private in private.go.
 //
-//   - Deciding which reason for a refusal an owner sees: VisibleReason in declined.go.
-//   - Deciding what a token with an owner may see: visibleParts in visibility.go.
 //   - Choosing among holds that have the same id: SelectHold in selecthold.go.
 //   - Merging the search results of all clusters: search in searchmerge.go.
 //   - Ordering the events of a parent and its child: reached in eventposition.go.

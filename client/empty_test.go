@@ -3,11 +3,11 @@ package client
 import (
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/sessiontest"
 )
@@ -25,7 +25,7 @@ func TestAnEmptyBankHidesItsPlaceholdersUntilTheyHaveMoney(t *testing.T) {
 		// books audits the bank, and lists its closing balances.
 		books := func() (a Audit, accounts []string) {
 			a = ok[Audit](t)(c.Audit(ctx))
-			err := c.Closing(ctx, a.Epoch, func(page []AccountInfo) error {
+			err := c.balances().Closing(ctx, a.Epoch, func(page []AccountInfo) error {
 				for _, x := range page {
 					accounts = append(accounts, x.Account+" "+x.Balance)
 				}
@@ -57,21 +57,6 @@ func TestAnEmptyBankHidesItsPlaceholdersUntilTheyHaveMoney(t *testing.T) {
 	})
 }
 
-func TestAPastAuditOfAnEmptyBankHasNoPlaceholders(t *testing.T) {
-	topology := smallTopology()
-	topology.MakeEmpty()
-	a := PastAudit{At: time.Unix(1, 0), Accounts: 3,
-		Totals: []PastTotal{{Accounts: 1, Customers: "0", Bank: "0", InTransit: "0"}, {Currency: "EUR", Accounts: 2, Customers: "0", Bank: "0"}},
-		Shards: []PastShard{{Shard: 1, Totals: []PastTotal{{Accounts: 1, Customers: "0", Bank: "0"}}}}}
-	hideInPastAudit(topology, &a)
-
-	// Only the two accounts in EUR remain.
-	require.Equal(t, int64(2), a.Accounts)
-	require.Len(t, a.Totals, 1)
-	require.Equal(t, int64(2), a.Totals[0].Accounts)
-	require.Empty(t, a.Shards[0].Totals)
-}
-
 func TestABackupHasAClusterThatASplitLeftWithoutAccounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, topology, ctx, dir := newNetwork(), smallTopology(), t.Context(), t.TempDir()
@@ -80,7 +65,7 @@ func TestABackupHasAClusterThatASplitLeftWithoutAccounts(t *testing.T) {
 		n.bank.Split(1)
 		c := n.open(t, Options{})
 		defer c.Close()
-		require.Empty(t, ok[Backup](t)(c.Backup(ctx, dir, BackupOptions{})).Totals)
+		require.Empty(t, ok[opsapi.Backup](t)(c.copier().BackupTo(ctx, backup.Plain(backup.Dir(dir)), opsapi.BackupOptions{})).Totals)
 		points := ok[[]backup.Point](t)(backup.Points(ctx, backup.Plain(backup.Dir(dir))))
 		require.Len(t, points[0].Shards, len(topology.Founding().Clusters)+1)
 	})

@@ -77,15 +77,6 @@ func (c *Client) Erase(ctx context.Context, q Erasure) (done Erased, err error) 
 	return done, cmp.Or(failed, err)
 }
 
-// EraseText is Erase for some ids. unknown are those that no cluster knows.
-func (c *Client) EraseText(ctx context.Context, ids ...ID) (unknown []ID, err error) {
-	done, err := c.Erase(ctx, Erasure{IDs: ids})
-	if err != nil {
-		return nil, err
-	}
-	return done.Unknown, nil
-}
-
 // run carries out an erasure. It first erases the ids that the caller named, because the search for
 // related operations may take long.
 func (e *eraser) run(ctx context.Context, q *Erasure, done *Erased) (err error) {

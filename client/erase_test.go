@@ -77,7 +77,7 @@ func TestErasureOfAHoldFindsACaptureThatNeverReachedIt(t *testing.T) {
 		require.Contains(t, b.storedText(), "stray", "the payee's cluster does not have the text")
 
 		// Erasing the hold's text erases the capture's too.
-		must(c.EraseText(t.Context(), hold))
+		must(c.Erase(t.Context(), Erasure{IDs: []ID{hold}}))
 		require.Empty(t, b.storedText())
 	})
 }

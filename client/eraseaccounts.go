@@ -25,7 +25,7 @@ func eraseAllMetadata(ctx context.Context, c *Client, accounts []Account) (had [
 	}
 	for i, a := range accounts {
 		if i == len(infos) || infos[i].Number() != a {
-			return nil, c.noAccount(a)
+			return nil, c.view.NoAccount(a)
 		}
 	}
 	ctx, fail := context.WithCancelCause(ctx)

@@ -86,7 +86,7 @@ func TestErasureEndsIfCapturesNameEachOther(t *testing.T) {
 		for id, hold := range map[ID]ID{{1}: {2}, {2}: {1}} {
 			must(c.CaptureHold(t.Context(), Capture{ID: id, Hold: hold, From: 9, To: 1, Amount: Units(1), Force: true, Note: Note{Reference: "secret"}}))
 		}
-		must(c.EraseText(t.Context(), ID{2}))
+		must(c.Erase(t.Context(), Erasure{IDs: []ID{{2}}}))
 		require.NotContains(t, b.storedText(), "secret")
 	})
 }

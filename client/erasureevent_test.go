@@ -71,7 +71,7 @@ func TestErasureHasAnEventIfOnlyThePayersClusterHasText(t *testing.T) {
 		b.vote(op().WithText("secret"), 2)
 		b.vote(op(), 1)
 		b.set(b.bank.Recover)
-		must(c.EraseText(t.Context(), ID{1}))
+		must(c.Erase(t.Context(), Erasure{IDs: []ID{{1}}}))
 		_, subjects := erasureEvents(t, c)
 		require.Equal(t, "transfer 1 0", subjects)
 	})

@@ -82,3 +82,13 @@ func refusedFor(r Reason) *Error { return &Error{Code: CodeRefused, Message: str
 
 // accountText is how every message refers to Error.Account, so that Naming finds it.
 func accountText(account string) string { return "account " + account }
+
+// noCustomerAccount is View.NoAccount for a call that takes only customers' accounts. If a is a company
+// account, which may well exist, the message is why.
+func (c *Client) noCustomerAccount(a Account, why string) *Error {
+	err := c.view.NoAccount(a)
+	if a.OfBank() {
+		err.Message = why
+	}
+	return err
+}

@@ -19,7 +19,7 @@ type eventNames struct {
 func (n *eventNames) unavailable(e *Event, silent []string) (unnamed []Account) {
 	for _, p := range e.Parts {
 		for _, a := range [...]Account{p.From, p.To} {
-			_, cached := n.c.accounts.of(a)
+			_, cached := n.c.accounts.Of(a)
 			switch {
 			case cached || !a.Opened() || slices.Contains(unnamed, a):
 			case slices.Contains(silent, n.clusterOf(a)):

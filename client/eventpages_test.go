@@ -55,7 +55,7 @@ func TestBulkReadsAheadOnlyWithinACall(t *testing.T) {
 		synctest.Wait() // anything that reads on in the background has the text now
 
 		// The next call does not return text that was erased in between.
-		must(c.EraseText(ctx, ID{1}))
+		must(c.Erase(ctx, Erasure{IDs: []ID{{1}}}))
 		last := must(c.EventsOf(ctx, EventQuery{After: first.Next, Bulk: true}))
 		require.Len(t, last.Events, 1)
 		require.Equal(t, ID{1}, last.Events[0].ID)

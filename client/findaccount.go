@@ -36,7 +36,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 	out := make([]Account, len(texts))
 	var names []string
 	wanted := map[string]bool{}
-	c.accounts.fill(out, texts)
+	c.accounts.Fill(out, texts)
 	for i, text := range texts {
 		if out[i] != 0 {
 			continue
@@ -122,7 +122,7 @@ func (c *Client) lookUpNames(ctx context.Context, home shard.ID, names []string)
 	}
 	for _, s := range c.topology.Cluster(home).Servers {
 		if page, silent := conn.Query(ctx, c.view, home, s.ID, query.Accounts.With(q)); silent == nil && len(page.Accounts) == len(names) {
-			c.accounts.note(page.Accounts)
+			c.accounts.Note(page.Accounts)
 			return &page, nil
 		}
 	}

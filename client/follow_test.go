@@ -17,6 +17,8 @@ import (
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
+	"raftbank/internal/storage/backup"
 )
 
 // nameOnChild returns an account name that a split of C1 moves to C3.
@@ -88,12 +90,8 @@ func TestFirstCallAfterSplit(t *testing.T) {
 			return fmt.Sprint(b.Balance, " from ", b.Server), err
 		}},
 		{"balance at a new server", "11", func(ctx context.Context, c *Client) (any, error) {
-			b, err := c.BalanceAt(ctx, 9, 7)
+			b, err := private{c}.BalanceAt(ctx, c.view, 9, 7)
 			return b.Balance, err
-		}},
-		{"replicas", "C3 true true", func(ctx context.Context, c *Client) (any, error) {
-			b, err := c.Replicas(ctx, 7)
-			return fmt.Sprint(b.Cluster, " ", b.Strong, " ", b.Replicas[2].Up), err
 		}},
 		{"open and find", "true", func(ctx context.Context, c *Client) (any, error) {
 			opened, err := c.OpenAccount(ctx, Opening{Name: name + ":2", Currency: "EUR"})
@@ -123,15 +121,15 @@ func TestFirstCallAfterSplit(t *testing.T) {
 			return fmt.Sprint(*a.OK, " ", a.Total, " ", a.Shards[2].Cluster, " ", a.Shards[2].Opened), err
 		}},
 		{"status", "C3 6-10", func(ctx context.Context, c *Client) (any, error) {
-			s, err := c.Status(ctx)
+			s, err := c.inspector().Status(ctx)
 			return fmt.Sprint(s.Cluster(3).Cluster, " ", s.Cluster(3).First, "-", s.Cluster(3).Last), err
 		}},
 		{"backup", "true", func(ctx context.Context, c *Client) (any, error) {
-			b, err := c.Backup(ctx, t.TempDir(), BackupOptions{})
+			b, err := c.copier().BackupTo(ctx, backup.Plain(backup.Dir(t.TempDir())), opsapi.BackupOptions{})
 			return b.Noted, err
 		}},
 		{"capacity", "2 1", func(ctx context.Context, c *Client) (any, error) {
-			v, err := c.Capacity(ctx)
+			v, err := c.inspector().Capacity(ctx)
 			return fmt.Sprint(v.Placement, " ", v.Clusters[len(v.Clusters)-1].Parent), err
 		}},
 	} {
@@ -145,7 +143,7 @@ func TestFirstCallAfterSplit(t *testing.T) {
 					other := n.open(t, Options{})
 					defer other.Close()
 					_, opening := other.OpenAccount(t.Context(), Opening{Name: name, Currency: "EUR"})
-					_, err := c.Status(t.Context())
+					_, err := c.inspector().Status(t.Context())
 					require.NoError(t, errors.Join(paying, holding, opening, err))
 					if !idle {
 						c = n.open(t, Options{})
@@ -174,7 +172,7 @@ func TestRevocationReachesTheChild(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		mustTransfer(t, c, 1, 11, 1)
 		n.set(func() { n.bank.Split(1); n.down[7], n.down[8], n.down[9] = true, true, true })
-		err := c.RevokeToken(t.Context(), "0123456789abcdef", time.Unix(4e9, 0))
+		err := c.operator().RevokeToken(t.Context(), "0123456789abcdef", time.Unix(4e9, 0))
 		require.ErrorContains(t, err, "has not reached C3")
 	})
 }
@@ -261,13 +259,13 @@ func TestStaleReadOfServerWithoutTable(t *testing.T) {
 		// C2 has no leader, so it cannot log the new table.
 		n.set(func() { n.bank.Split(1); n.bank.Leaders[2] = 0 })
 		mustTransfer(t, c, 1, 2, 1)
-		_, err := c.BalanceAt(t.Context(), 5, 11)
+		_, err := private{c}.BalanceAt(t.Context(), c.view, 5, 11)
 		require.ErrorIs(t, err, ErrUnavailable)
 		require.ErrorContains(t, err, "has not applied the latest split")
 
 		// With a leader, the same read succeeds.
 		n.set(func() { n.bank.Leaders[2] = 4 })
-		b, err := c.BalanceAt(t.Context(), 5, 11)
+		b, err := private{c}.BalanceAt(t.Context(), c.view, 5, 11)
 		require.NoError(t, err)
 		require.Equal(t, "10", b.Balance)
 	})

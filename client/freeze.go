@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"raftbank/internal/client/conn"
@@ -9,18 +10,20 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// WhyNotFreeze explains, for messages, which changes of an account the right support allows.
-const WhyNotFreeze = "the right support can only block an account's debits or credits, and must keep the blocks that it has"
+var errNoFreeze = errors.New("the right support can only block an account's debits or credits, and must keep the blocks that it has")
 
-// OnlyFreezes reports whether the right support is enough to give an account these settings.
-func (v Settings) OnlyFreezes(now AccountInfo) bool {
+// CheckFreeze returns an error unless the right support is enough to give an account these settings.
+func (private) CheckFreeze(v Settings, now AccountInfo) error {
 	old, knowsOld := ledger.ParseAccountState(string(now.State))
 	state, knowsNew := ledger.ParseAccountState(string(v.State))
 	if !knowsOld || !knowsNew || !ledger.Freezes(old, state) {
-		return false
+		return errNoFreeze
 	}
 	keepsLine := v.CreditLine == nil || v.CreditLine.String() == now.CreditLine
-	return keepsLine && v == Settings{Version: v.Version, CreditLine: v.CreditLine, State: v.State}
+	if !keepsLine || v != (Settings{Version: v.Version, CreditLine: v.CreditLine, State: v.State}) {
+		return errNoFreeze
+	}
+	return nil
 }
 
 // settingsChange returns the ledger change that applies the settings, in a form that the client's
@@ -35,9 +38,9 @@ func settingsChange(ctx context.Context, c *Client, asked *Settings, v *ledger.S
 	if err != nil {
 		return nil, err
 	}
-	if !asked.OnlyFreezes(AccountInfo{State: now.State, CreditLine: now.CreditLine.String()}) {
+	if err := (private{c}).CheckFreeze(*asked, AccountInfo{State: now.State, CreditLine: now.CreditLine.String()}); err != nil {
 		return nil, conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but this change requires accounts: %s",
-			conn.NotAuthorised, claims().Name, claims().Rights, WhyNotFreeze), "change")
+			conn.NotAuthorised, claims().Name, claims().Rights, err), "change")
 	}
 	return ledger.Freeze{Account: v.Account, Version: v.Version, State: v.State}.Change(), nil
 }

@@ -8,7 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/holdstate"
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/client/refundpages"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -45,15 +48,15 @@ func orPartial(r TransferRecord, err error) (TransferRecord, error) {
 
 func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error) {
 	clusters := c.topology.Clusters
-	out := TransferRecord{ID: id.String(), Shards: make([]ShardTransfer, len(clusters))}
+	out := TransferRecord{ID: id.String(), Shards: make([]api.ShardTransfer, len(clusters))}
 	for i := range clusters {
 		out.Shards[i] = unanswered(clusters[i].Shard)
 	}
 	var failed error
 	final, answered := false, make([]bool, len(clusters))
-	_, errs := conn.GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (ShardTransfer, error) {
+	_, errs := conn.GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (api.ShardTransfer, error) {
 		return c.askTransfer(ctx, cluster.Shard, 0, id)
-	}, func(i int, t *ShardTransfer, err error) (time.Duration, bool) {
+	}, func(i int, t *api.ShardTransfer, err error) (time.Duration, bool) {
 		if err == nil {
 			out.Shards[i] = *t
 			final = deriveOutcome(&out)
@@ -95,7 +98,7 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		out.Others = c.otherPayments(&out)
 	}
 	c.completeRecord(&out)
-	out.cause = c.findCause(ctx, id, &out)
+	out.ReasonAccount = c.findCause(ctx, id, &out)
 	return out, nil
 }
 
@@ -112,14 +115,14 @@ func (c *Client) completeRecord(r *TransferRecord) {
 		}
 	}
 	if len(participants) > 0 {
-		r.Shards = slices.DeleteFunc(r.Shards, func(t ShardTransfer) bool { return !slices.Contains(participants, t.Shard) })
+		r.Shards = slices.DeleteFunc(r.Shards, func(t api.ShardTransfer) bool { return !slices.Contains(participants, t.Shard) })
 	}
 	r.CommittedAt = committedAt(r)
 }
 
 // isAt reports whether the shard's answer t describes the record's transfer, and not another
 // transfer with the same id.
-func (r *TransferRecord) isAt(t *ShardTransfer) bool { return slices.Equal(t.Parts, r.Parts) }
+func (r *TransferRecord) isAt(t *api.ShardTransfer) bool { return slices.Equal(t.Parts, r.Parts) }
 
 // otherPayments returns the other payments that have committed under r's id. It needs the answers
 // of all shards, so it must be called before completeRecord.
@@ -129,7 +132,7 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 		rest = TransferRecord{ID: r.ID, Shards: slices.Clone(rest.Shards)}
 		for i := range rest.Shards {
 			if t := &rest.Shards[i]; judged.isAt(t) {
-				*t = ShardTransfer{Shard: t.Shard, Cluster: t.Cluster, Up: true, State: "none"}
+				*t = api.ShardTransfer{Shard: t.Shard, Cluster: t.Cluster, Up: true, State: "none"}
 			}
 		}
 		deriveOutcome(&rest)
@@ -139,7 +142,7 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 		other := rest
 		other.Shards = slices.Clone(rest.Shards)
 		c.completeRecord(&other)
-		if !placesHold(&other) {
+		if !holdstate.IsHold(other.Shards) {
 			others = append(others, other)
 		}
 	}
@@ -148,7 +151,7 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 // askTransfer returns what a shard has recorded under an id. If server is 0, it makes a
 // linearizable read from the leader. If the request fails, the state is "unknown". Errors:
 // ErrClosed, *Error.
-func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (ShardTransfer, error) {
+func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (api.ShardTransfer, error) {
 	args := query.ByID{ID: ledger.TransferID(id), Encoding: serverapi.Compact}
 	pages := refundpages.Of(ctx)
 	if pages != nil && server == 0 {
@@ -163,8 +166,8 @@ func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.Serve
 }
 
 // unanswered is the placeholder for a shard that has not answered.
-func unanswered(s shard.ID) ShardTransfer {
-	return ShardTransfer{Shard: int(s), Cluster: s.String(), State: "unknown", Entries: []Entry{}}
+func unanswered(s shard.ID) api.ShardTransfer {
+	return api.ShardTransfer{Shard: int(s), Cluster: s.String(), State: "unknown", Entries: []api.Entry{}}
 }
 
 // content identifies what a transfer does, apart from its id and note. If an id was used for
@@ -177,7 +180,7 @@ type content struct {
 	overdraw, forced bool
 }
 
-func contentOf(t *ShardTransfer) (content, bool) {
+func contentOf(t *api.ShardTransfer) (content, bool) {
 	parts := make([]byte, 0, 128) // on the stack
 	for _, p := range t.Parts {
 		for _, n := range [...]uint64{uint64(p.From), uint64(p.To), p.Amount.Lo, p.Amount.Hi, uint64(len(p.Currency))} {
@@ -191,7 +194,7 @@ func contentOf(t *ShardTransfer) (content, bool) {
 // deriveOutcome fills in the transfer and its outcome from the shards' answers so far. final
 // reports whether the missing answers can no longer change them.
 func deriveOutcome(out *TransferRecord) (final bool) {
-	contents := map[content]*ShardTransfer{}
+	contents := map[content]*api.ShardTransfer{}
 	tombs, moved, silent, reason := 0, 0, 0, Reason("")
 	var canceller Actor
 	for i := range out.Shards {
@@ -242,10 +245,10 @@ func deriveOutcome(out *TransferRecord) (final bool) {
 }
 
 // inheritedIntra reports whether a transfer was made within one cluster that has split since.
-func inheritedIntra(shards []ShardTransfer, r content) bool {
-	return slices.ContainsFunc(shards, func(t ShardTransfer) bool {
+func inheritedIntra(shards []api.ShardTransfer, r content) bool {
+	return slices.ContainsFunc(shards, func(t api.ShardTransfer) bool {
 		own, _ := contentOf(&t)
-		return own == r && slices.ContainsFunc(t.Entries, func(e Entry) bool {
+		return own == r && slices.ContainsFunc(t.Entries, func(e api.Entry) bool {
 			return e.WrittenBy != "" && e.Kind == ledger.RowIntra.String() && e.Reason != ledger.ReasonRestored.String()
 		})
 	})
@@ -253,11 +256,11 @@ func inheritedIntra(shards []ShardTransfer, r content) bool {
 
 // outcomeOfContent returns the outcome of one content from its participants' answers. known reports
 // whether all the answers that it needs have arrived.
-func outcomeOfContent(shards []ShardTransfer, r content, participants []int) (outcome Outcome, reason Reason, known bool) {
+func outcomeOfContent(shards []api.ShardTransfer, r content, participants []int) (outcome Outcome, reason Reason, known bool) {
 	var facts []ledger.Fact
 	known = true
 	for _, p := range participants {
-		i := slices.IndexFunc(shards, func(t ShardTransfer) bool { return t.Shard == p && t.Up })
+		i := slices.IndexFunc(shards, func(t api.ShardTransfer) bool { return t.Shard == p && t.Up })
 		if i < 0 {
 			known = false
 			continue
@@ -271,7 +274,7 @@ func outcomeOfContent(shards []ShardTransfer, r content, participants []int) (ou
 		// shard. That shard may not have answered yet.
 		case t.State == serverapi.StateMoved:
 			fact, reason = ledger.FactAborted, ReasonIDConflict
-			known = known && !slices.ContainsFunc(shards, func(t ShardTransfer) bool { return !t.Up })
+			known = known && !slices.ContainsFunc(shards, func(t api.ShardTransfer) bool { return !t.Up })
 		case has && own != r:
 			fact, reason = ledger.FactAborted, ReasonIDConflict
 		case t.State == string(Aborted):
@@ -288,4 +291,23 @@ func outcomeOfContent(shards []ShardTransfer, r content, participants []int) (ou
 		return Aborted, reason, known
 	}
 	return Undecided, "", known
+}
+
+// findCause returns the account that caused the refusal of a transfer with several parts. It
+// returns 0 if an owner may see the reason anyway, or if no cluster reports it in time.
+func (c *Client) findCause(ctx context.Context, id ID, r *TransferRecord) Account {
+	if r.Outcome != Aborted || len(r.Parts) < 2 || !ownership.IsPrivate(r.Reason) {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, refusalLookupTimeout)
+	defer cancel()
+	for i := range r.Shards {
+		if t := &r.Shards[i]; Reason(t.Reason) == r.Reason && r.isAt(t) {
+			stored, err := c.view.AskResults(ctx, shard.ID(t.Shard), 1, statusRequest([]ledger.TransferID{ledger.TransferID(id)}))
+			if err == nil && stored[0].Account != 0 {
+				return Account(stored[0].Account)
+			}
+		}
+	}
+	return 0
 }

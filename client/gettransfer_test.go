@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"raftbank/api"
 )
 
 func TestContentsDifferInEveryPartAndTerm(t *testing.T) {
 	seen := map[content]string{}
-	for name, transfer := range map[string]ShardTransfer{
+	for name, transfer := range map[string]api.ShardTransfer{
 		"no parts":       {},
 		"one part":       {Parts: []Part{{}}},
 		"two parts":      {Parts: []Part{{}, {}}},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -26,17 +27,17 @@ func TestGrow(t *testing.T) {
 		// A check changes nothing.
 		g, err := c.CheckGrow(t.Context(), thirdCluster())
 		require.NoError(t, err)
-		require.Equal(t, GrowNotStarted, g.Stage)
+		require.Equal(t, api.GrowNotStarted, g.Stage)
 		_, open := n.bank.State(1).OpenPlan()
 		require.False(t, open, "the check has opened a plan")
 
 		// The split reports each stage in order.
-		var stages []GrowStage
+		var stages []api.GrowStage
 		g, err = c.Grow(t.Context(), thirdCluster(), func(g Growth) { stages = append(stages, g.Stage) })
 		require.NoError(t, err)
 		require.Equal(t, 2, g.Placement)
 		require.False(t, g.AlreadyDone)
-		want := []GrowStage{GrowPlanned, GrowCopying, GrowHandover, GrowAnnouncing, GrowDone}
+		want := []api.GrowStage{api.GrowPlanned, api.GrowCopying, api.GrowHandover, api.GrowAnnouncing, api.GrowDone}
 		require.Equal(t, want, slices.Compact(stages))
 
 		// The new cluster serves its accounts.
@@ -48,7 +49,7 @@ func TestGrow(t *testing.T) {
 		checked, checking := c.CheckGrow(t.Context(), thirdCluster())
 		again, err := c.Grow(t.Context(), thirdCluster(), nil)
 		for _, g := range []Growth{checked, again} {
-			require.Equal(t, GrowDone, g.Stage, "%+v", g)
+			require.Equal(t, api.GrowDone, g.Stage, "%+v", g)
 			require.True(t, g.AlreadyDone, "%+v", g)
 			require.NoError(t, errors.Join(checking, err), "%+v", g)
 			require.Equal(t, shard.Version(2), n.bank.Topology.Version(), "%+v", g)
@@ -76,8 +77,8 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 
 		// After the timeout, the split is still open.
 		require.True(t, apiError(t, err, CodeUnavailable).Retryable)
-		require.Equal(t, GrowCopying, g.Stage)
-		v, err := c.Capacity(t.Context())
+		require.Equal(t, api.GrowCopying, g.Stage)
+		v, err := c.inspector().Capacity(t.Context())
 		require.NoError(t, err)
 		require.NotNil(t, v.Growth)
 		require.Equal(t, 3, v.Growth.Child)
@@ -91,8 +92,8 @@ func TestGrowWaitsAndIsCancelled(t *testing.T) {
 		require.ErrorContains(t, err, "C3 from C2")
 
 		// It can be cancelled, and a second cancellation finds nothing.
-		for _, want := range []GrowStage{GrowCancelled, GrowNotStarted} {
-			g, err := c.CancelGrow(t.Context())
+		for _, want := range []api.GrowStage{api.GrowCancelled, api.GrowNotStarted} {
+			g, err := c.operator().CancelGrow(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, want, g.Stage)
 		}

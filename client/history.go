@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -27,7 +28,7 @@ type History struct {
 	Account string `json:"account"`
 	Shard   int    `json:"shard"`
 	Cluster string `json:"cluster"`
-	Freshness
+	api.Freshness
 	Name       string        `json:"name,omitempty"`
 	Currency   string        `json:"currency,omitempty"`
 	Balance    string        `json:"balance"`
@@ -162,9 +163,9 @@ func (c *Client) clusterHistory(ctx context.Context, a Account, o HistoryOptions
 func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (History, error) {
 	period, toNs := o, int64(math.MaxInt64)
 	if !o.To.IsZero() {
-		toNs = unixNs(o.To)
+		toNs = conn.UnixNs(o.To)
 	}
-	period.period = query.Between(unixNs(o.From), toNs)
+	period.period = query.Between(conn.UnixNs(o.From), toNs)
 	return c.historyPage(ctx, cluster, a, period)
 }
 
@@ -185,7 +186,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 		return historyFrom(&serverapi.Period{History: h}), err
 	}
 	var first History
-	from, err := c.view.ReadFrom(ctx, cluster, conn.Replicas{Stale: o.Stale, Server: o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {
+	from, err := c.view.ReadFrom(ctx, cluster, conn.Replicas{Stale: o.Stale, Server: o.Server}, func(server shard.ServerID) (_ *api.Freshness, err error) {
 		first, err = page(server, o.Limit, o.Cursor)
 		return &first.Freshness, err
 	})
@@ -222,7 +223,7 @@ func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, e
 		o.Currency = cmp.Or(o.Currency, Currency(c.topology.Currency.String()))
 	}
 	if !ok {
-		return nil, c.noAccount(a)
+		return nil, c.view.NoAccount(a)
 	}
 	if o.Server != 0 {
 		at, err := c.view.ClusterOf(o.Server)

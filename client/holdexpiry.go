@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -49,7 +50,7 @@ func checkExpiry(end time.Time) error {
 // first expiry, and gets the first answer. Otherwise the conflict remains, with an explanation.
 func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duration, res *Result) error {
 	var home shard.ID
-	first, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
+	first, err := withCurrentTable(c, func(c *Client) (api.ShardTransfer, error) {
 		home, _ = c.routes.Shard(shard.Account(t.From))
 		return c.askTransfer(ctx, home, 0, t.ID)
 	})
@@ -73,7 +74,7 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 }
 
 // sameDuration reports whether the recorded request, first, asked for the duration lasts.
-func sameDuration(first *ShardTransfer, lasts time.Duration) bool {
+func sameDuration(first *api.ShardTransfer, lasts time.Duration) bool {
 	if seconds := ParseNote(first.Text).HoldSeconds; seconds != 0 {
 		return seconds == int64(lasts/time.Second)
 	}

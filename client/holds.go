@@ -167,7 +167,7 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 	if !ok {
 		info, err := c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, Amount: q.Amount, PayTo: q.To})
 		if !q.ID.IsZero() {
-			err = RefuseMissing(ctx, c, q.ID, err)
+			err = private{c}.RefuseMissing(ctx, q.ID, err)
 		}
 		if err != nil {
 			return Result{}, err

@@ -34,7 +34,7 @@ func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 
 func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
 	if _, ok := c.routes.Shard(shard.Account(q.Payee)); !ok && !q.Payee.OfBank() {
-		return nil, "", c.noAccount(q.Payee)
+		return nil, "", c.view.NoAccount(q.Payee)
 	}
 	before, err := c.incomingRows(ctx, q.After)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/sessiontest"
 )
@@ -17,9 +18,9 @@ func TestTheLabelIsInTheStatusButNotInBackups(t *testing.T) {
 		n.bank = sessiontest.New(topology)
 		c := n.open(t, Options{})
 		defer c.Close()
-		require.Equal(t, "staging", ok[Status](t)(c.Status(t.Context())).Label)
+		require.Equal(t, "staging", ok[opsapi.Status](t)(c.inspector().Status(t.Context())).Label)
 		dir := t.TempDir()
-		ok[Backup](t)(c.Backup(t.Context(), dir, BackupOptions{}))
+		ok[opsapi.Backup](t)(c.copier().BackupTo(t.Context(), backup.Plain(backup.Dir(dir)), opsapi.BackupOptions{}))
 		points := ok[[]backup.Point](t)(backup.Points(t.Context(), backup.Plain(backup.Dir(dir))))
 		require.NotContains(t, points[0].Configuration, "label")
 	})

@@ -51,7 +51,7 @@ func TestMissingRightIsReportedAtOnce(t *testing.T) {
 			"refund":   s.refund(1)(),
 			"hold":     errorOf(s.hold(s.id, 1)),
 			"cancel":   errorOf(s.c.Cancel(ctx, s.id)),
-			"refuse":   errorOf(s.c.Refuse(ctx, s.id, ReasonNoHold)),
+			"refuse":   errorOf(s.c.refuse(ctx, s.id, ReasonNoHold)),
 			"change":   s.c.ChangeAccount(ctx, 1, Settings{State: "frozen"}),
 			"audit":    audit.Error,
 		} {

@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/client/backups"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/inspect"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -181,3 +183,6 @@ func (c *memoryConn) Close() error {
 	c.once.Do(func() { close(c.closed) })
 	return nil
 }
+
+func (c *Client) inspector() inspect.Inspector { return inspect.Inspector{View: c.view} }
+func (c *Client) copier() backups.Copier       { return backups.Copier{View: c.view} }

@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // startOldServer returns the bank of one server that answers a Hello as 0.7.0 does: its nonce has no marks.
@@ -48,7 +49,7 @@ func TestOldServerIsNotReportedAsDown(t *testing.T) {
 	c, err := Open(clienthook.Topology(startOldServer(t)), "")
 	require.NoError(t, err)
 	defer func() { _ = c.Close() }()
-	_, err = c.Datastore(t.Context(), 1, DatastoreQuery{})
+	_, err = c.inspector().Datastore(t.Context(), 1, opsapi.DatastoreQuery{})
 	requireOldServer(t, err)
 }
 

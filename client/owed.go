@@ -2,13 +2,7 @@ package client
 
 import (
 	"context"
-	"slices"
 	"time"
-
-	"raftbank/internal/client/conn"
-	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
-	"raftbank/internal/serverapi/query"
 )
 
 // Owed returns what the company owes its customers in each currency, in minor units, at the commit
@@ -20,8 +14,8 @@ import (
 // progress between clusters; a BalanceSheet has it exactly.
 //
 // Errors: ErrClosed, ErrUnavailable.
-func (b Books) Owed(ctx context.Context, at time.Time) (map[Currency]string, error) {
-	current, err := b.current(ctx, 0)
+func (p private) Owed(ctx context.Context, at time.Time) (map[Currency]string, error) {
+	current, err := p.c.Books().current(ctx, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -29,12 +23,12 @@ func (b Books) Owed(ctx context.Context, at time.Time) (map[Currency]string, err
 	for _, a := range current.Chart.Accounts {
 		accounts = append(accounts, Account(a.Number))
 	}
-	infos, err := withCurrentTable(b.c, func(c *Client) ([]AccountInfo, error) {
-		if at.IsZero() {
-			return c.Books().companyBalances(ctx, accounts)
-		}
-		return c.bankAccountsAt(ctx, accounts, at)
-	})
+	var infos []AccountInfo
+	if at.IsZero() {
+		infos, err = p.c.balances().Company(ctx, accounts...)
+	} else {
+		infos, err = p.c.bankAccountsAt(ctx, accounts, at)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -43,22 +37,4 @@ func (b Books) Owed(ctx context.Context, at time.Time) (map[Currency]string, err
 		owed[Currency(in.Currency)] = minus(owed[Currency(in.Currency)], in.Balance)
 	}
 	return owed, nil
-}
-
-// companyBalances is Client.BankAccount for several accounts.
-func (b Books) companyBalances(ctx context.Context, accounts []Account) ([]AccountInfo, error) {
-	numbers := make([]shard.Account, len(accounts))
-	for i, a := range accounts {
-		numbers[i] = shard.Account(a)
-	}
-	return b.c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, _ error) {
-		for some := range slices.Chunk(numbers, wire.MaxQueryItems) {
-			page, err := conn.Query(ctx, b.c.view, cluster.Shard, 0, query.Accounts.With(query.AccountsArgs{Accounts: some}))
-			if err != nil {
-				return nil, err
-			}
-			shares = append(shares, page.Accounts...)
-		}
-		return shares, nil
-	})
 }

@@ -10,7 +10,7 @@ import (
 func TestOwedAgreesWithTheBalanceSheet(t *testing.T) {
 	withBooks(t, func(t *testing.T, n *network, c *Client) {
 		ctx := t.Context()
-		owed := func(at time.Time) string { return ok[map[Currency]string](t)(c.Books().Owed(ctx, at))[""] }
+		owed := func(at time.Time) string { return ok[map[Currency]string](t)(private{c}.Owed(ctx, at))[""] }
 		before := owed(time.Time{})
 		vat := ok[CompanyAccount](t)(c.Books().OpenAccount(ctx, "@vat", Liability))
 		n.set(func() { n.bank.NowNs = booksStart.Add(time.Hour).UnixNano() })

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/serverapi"
 )
 
@@ -13,19 +14,19 @@ import (
 // TransferRecord is everything that the bank has recorded under one id. Client.GetTransfer returns
 // it.
 type TransferRecord struct {
-	ID       string          `json:"id"`
-	From     string          `json:"from,omitempty"`
-	To       string          `json:"to,omitempty"`
-	Amount   string          `json:"amount,omitempty"`    // "all" for a refused request with Transfer.All
-	Parts    []Part          `json:"parts,omitempty"`     // all parts; From, To and Amount are those of the first
-	Text     string          `json:"text,omitempty"`      // the transfer's note; decode it with ParseNote
-	Hold     string          `json:"hold,omitempty"`      // for a capture, the id of the hold
-	RefundOf string          `json:"refund_of,omitempty"` // for a refund, the id of the payment; Client.Refunds is the reverse lookup
-	Kind     Kind            `json:"kind,omitempty"`
-	Outcome  Outcome         `json:"outcome,omitempty"` // Committed, Aborted, Undecided or NotFound; if empty, Error says why
-	Reason   Reason          `json:"reason,omitempty"`
-	Shards   []ShardTransfer `json:"shards"` // the participants, or all shards if the participants are not known
-	Error    *Error          `json:"error,omitempty"`
+	ID       string              `json:"id"`
+	From     string              `json:"from,omitempty"`
+	To       string              `json:"to,omitempty"`
+	Amount   string              `json:"amount,omitempty"`    // "all" for a refused request with Transfer.All
+	Parts    []Part              `json:"parts,omitempty"`     // all parts; From, To and Amount are those of the first
+	Text     string              `json:"text,omitempty"`      // the transfer's note; decode it with ParseNote
+	Hold     string              `json:"hold,omitempty"`      // for a capture, the id of the hold
+	RefundOf string              `json:"refund_of,omitempty"` // for a refund, the id of the payment; Client.Refunds is the reverse lookup
+	Kind     Kind                `json:"kind,omitempty"`
+	Outcome  Outcome             `json:"outcome,omitempty"` // Committed, Aborted, Undecided or NotFound; if empty, Error says why
+	Reason   Reason              `json:"reason,omitempty"`
+	Shards   []api.ShardTransfer `json:"shards"` // the participants, or all shards if the participants are not known
+	Error    *Error              `json:"error,omitempty"`
 	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
 	CommittedAt time.Time `json:"committed_at,omitzero"`
 	// EffectiveDate and Overdraw are as in Transfer.
@@ -36,12 +37,13 @@ type TransferRecord struct {
 	// Others are further payments that have committed under this id, which is then ambiguous.
 	// Only an earlier release, or a client with Options.SkipIDCheck, can have caused that.
 	Others []TransferRecord `json:"others,omitempty"`
-
-	cause Account // see findCause
+	// ReasonAccount is the account that refused a transfer of several parts because of its funds or its
+	// state. It is 0 for other transfers, and if no cluster has reported it in time.
+	ReasonAccount Account `json:"-"`
 }
 
 // setPayment copies the payment that a shard has.
-func (r *TransferRecord) setPayment(t *ShardTransfer) {
+func (r *TransferRecord) setPayment(t *api.ShardTransfer) {
 	first := &t.Parts[0]
 	r.From = first.From.String()
 	r.To = first.To.String()
@@ -54,42 +56,6 @@ func (r *TransferRecord) setPayment(t *ShardTransfer) {
 	r.Overdraw = t.Overdraw
 	r.Forced = t.Forced
 	r.Actor = t.Actor
-}
-
-// VisibleTransfer is what a caller may know about a transfer.
-type VisibleTransfer struct {
-	Key         ID
-	Outcome     Outcome   // Committed, Aborted or Undecided
-	Reason      Reason    // see VisibleReason
-	CommittedAt time.Time // by the bank's clock, in UTC; zero unless the transfer is committed
-	Parts       []Part    // those that involve the caller's accounts
-	Hold        string    // of a capture: the key of the hold
-	RefundOf    string    // of a refund: the key of the payment
-	Note        Note
-	Shards      []ShardTransfer // what each cluster recorded; nil if the caller has an owner
-	// EffectiveDate and Overdraw are as in Transfer.
-	EffectiveDate string
-	Overdraw      bool
-	Forced        bool  // it was sent with Force
-	Actor         Actor // zero for an owner
-	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
-	Others []VisibleTransfer
-}
-
-// visibleTransferOf converts a record of which the caller may see some parts.
-func visibleTransferOf(key ID, r *TransferRecord, parts []Part) VisibleTransfer {
-	return VisibleTransfer{
-		Key:           key,
-		Outcome:       r.Outcome,
-		CommittedAt:   committedAt(r),
-		Parts:         parts,
-		Note:          ParseNote(r.Text),
-		Hold:          r.Hold,
-		RefundOf:      r.RefundOf,
-		EffectiveDate: r.EffectiveDate,
-		Overdraw:      r.Overdraw,
-		Forced:        r.Forced,
-	}
 }
 
 // FoundTransfer is a payment that Search has found.
@@ -108,7 +74,7 @@ type FoundTransfer struct {
 	Actor         Actor // zero for an owner
 
 	// These are set for a declined transfer. A refused request with Transfer.All has the amount 0.
-	Reason    Reason    // with an Owner, as from Gateway.VisibleReason
+	Reason    Reason    // with an Owner, ReasonDeclined if it would reveal another owner's funds or state
 	RefusedAt time.Time // in UTC
 	// ReasonAccount is the account that Reason is about, such as the payer that lacked funds. It is 0
 	// if there is none, or if the Owner may not know it.

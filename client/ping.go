@@ -4,7 +4,7 @@ import "context"
 
 // Ping returns nil as soon as any server that has loaded its data answers, even one that knows no
 // leader. It waits for at most a second. For a readiness probe, use Ready. To find out whether every
-// cluster works, use Status.
+// cluster works, run `raftbank status`.
 //
 // Errors: ErrClosed; an *Error whose Cause says why no server can be used.
 func (c *Client) Ping(ctx context.Context) error { return c.view.Ping(ctx) }

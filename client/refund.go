@@ -3,11 +3,11 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 )
@@ -55,9 +55,6 @@ type Refund struct {
 	// passed money on to a non-refundable account in this payment. A refund that the bank has
 	// already accepted still gets its outcome.
 	Restricted bool
-
-	// tentative leaves the id unused after ErrNoPayment, so that a Gateway can try another payment.
-	tentative bool
 }
 
 // ErrNeedsAccounts is wrapped by the error of a refund that Refund.Restricted rules out.
@@ -88,7 +85,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()
 		}
-		mayTryAnother := q.tentative && res.Reason == ReasonNoPayment
+		mayTryAnother := res.Reason == ReasonNoPayment && clienthook.KeepsIDOfMissingPayment(ctx)
 		if !drawn && !mayTryAnother {
 			err = recordRefusal(ctx, c, &res)
 		}
@@ -148,33 +145,4 @@ func badRefund(format string, args ...any) *Error {
 
 func errRefundsNeedUpgrade(which string) *Error {
 	return badRefund("%s are possible only after an upgrade: run %s, then send the refund again; its id is still unused", which, conn.FinishUpgrade)
-}
-
-// Refunder is what Gateway.Refund needs from a client. *Client implements it.
-type Refunder interface {
-	Refuser
-	Refund(ctx context.Context, q Refund) (Result, error)
-}
-
-// Refund is Client.Refund for the payment that the caller names by its id or key, which replaces
-// q.Payment. An owner names a payment that it did not send by the key in its statement, and gets the
-// same answer for another owner's payment as for one that does not exist. That answer uses up the
-// refund's id, as in RefuseMissing.
-//
-// Errors: as those of Client.Refund, TextID and RefuseMissing.
-func (g Gateway) Refund(ctx context.Context, c Refunder, payment string, q Refund) (r Result, err error) {
-	if q.Payment, err = TextID("transfer", g.Owner, payment); err != nil {
-		return r, err
-	}
-	q.Owner = g.Owner
-	q.tentative = true
-	r, err = c.Refund(ctx, q)
-	if key, ok := asKey(payment, q.Payment); ok && errors.Is(err, ErrNoPayment) {
-		q.Payment = key
-		r, err = c.Refund(ctx, q)
-	}
-	if errors.Is(err, ErrNoPayment) && r.RefusedLocally() {
-		err = RefuseMissing(ctx, c, r.Transfer.ID, err)
-	}
-	return r, err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/client/refund"
 	"raftbank/internal/client/refundpages"
 	"raftbank/internal/core/ledger"
@@ -91,7 +92,7 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 		for i, leg := range r.Legs {
 			amounts[slices.Index(p.visible, leg-1)] = r.Parts[i].Amount
 		}
-		r.Actor = Gateway{Owner: q.Owner}.VisibleActor(r.Actor)
+		r.Actor = c.viewer(q.Owner).VisibleActor(r.Actor)
 		out.Refunds = append(out.Refunds, refundInfoOf(&r.Payment, amounts))
 	}
 	return out, nil
@@ -201,7 +202,7 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 	p := found[0]
 	for _, a := range p.NeedOwners() {
 		var err error
-		if p.Owners[a], err = c.OwnerOf(ctx, Account(a)); err != nil {
+		if p.Owners[a], err = (private{c}).OwnerOf(ctx, Account(a)); err != nil {
 			return nil, err
 		}
 	}
@@ -244,14 +245,14 @@ func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *serverapi.R
 		if q.Owner == "" || shard.Account(a).Series() != shard.SeriesOf(q.Owner) {
 			return q.Owner == "", nil
 		}
-		owner, err := c.OwnerOf(ctx, a)
+		owner, err := private{c}.OwnerOf(ctx, a)
 		if errors.Is(err, ErrNoAccount) { // a payment in progress can name any account
 			return false, nil
 		}
 		return owner == q.Owner, err
 	}
 	for i, leg := range page.Legs {
-		visible, err := visibleParts([]Part{leg.Part}, visibilityFacts{committed: true}, owns)
+		visible, err := ownership.VisibleParts([]Part{leg.Part}, ownership.Facts{Committed: true}, owns)
 		if err != nil {
 			return nil, err
 		}

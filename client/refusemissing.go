@@ -7,11 +7,6 @@ import (
 	"raftbank/internal/serverapi/errcode"
 )
 
-// Refuser is what RefuseMissing needs from a client. *Client implements it.
-type Refuser interface {
-	Refuse(ctx context.Context, id ID, why Reason) (Result, error)
-}
-
 // RefuseMissing makes a refusal final if its cause is ErrNoAccount, ErrNoHold or ErrNoPayment, by
 // using up the id of the request that was not sent. Otherwise a copy of the request could still move
 // money once the account, the hold or the payment exists. It does the same for any other final
@@ -19,8 +14,8 @@ type Refuser interface {
 //
 // It returns the error to report for the request. That is cause itself if the refusal is now final
 // or has another reason, ErrIDConflict if money has moved under the id, and otherwise the error of
-// Client.Refuse.
-func RefuseMissing(ctx context.Context, c Refuser, id ID, cause error) error {
+// Client.Cancel.
+func (p private) RefuseMissing(ctx context.Context, id ID, cause error) error {
 	e, ok := errors.AsType[*Error](cause)
 	if !ok || e.Code != CodeRefused || !errcode.Of(e.Reason).UsesUpID() {
 		return cause
@@ -29,13 +24,13 @@ func RefuseMissing(ctx context.Context, c Refuser, id ID, cause error) error {
 	if !missing && e.ID != "" { // the answer to a request, which is final already
 		return cause
 	}
-	return useUpID(ctx, c, id, cause)
+	return useUpID(ctx, p.c, id, cause)
 }
 
 // useUpID records a refusal, which must be an *Error, and returns what RefuseMissing does.
-func useUpID(ctx context.Context, c Refuser, id ID, cause error) error {
+func useUpID(ctx context.Context, c *Client, id ID, cause error) error {
 	e, _ := errors.AsType[*Error](cause)
-	switch r, err := c.Refuse(ctx, id, e.Reason); {
+	switch r, err := c.refuse(ctx, id, e.Reason); {
 	case errors.Is(err, ErrCommitted):
 		conflict := Result{Transfer: Transfer{ID: id}, Outcome: Aborted, Reason: ReasonIDConflict}
 		return conflict.Err()
@@ -48,7 +43,7 @@ func useUpID(ctx context.Context, c Refuser, id ID, cause error) error {
 // recordRefusal makes a refusal final that the client itself has decided, from data that it read
 // from the bank. It does that by using up the request's id. If this fails, the failure replaces the
 // refusal in res. Other results stay as they are. It returns the result's error.
-func recordRefusal(ctx context.Context, c Refuser, res *Result) error {
+func recordRefusal(ctx context.Context, c *Client, res *Result) error {
 	cause := res.Err()
 	if res.Transfer.ID.IsZero() || !errcode.Of(res.Reason).Final() {
 		return cause

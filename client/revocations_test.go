@@ -12,10 +12,10 @@ import (
 // revocations are the two ways to revoke a token.
 var revocations = map[string]func(*testing.T, *Client) error{
 	"by id": func(t *testing.T, c *Client) error {
-		return c.RevokeToken(t.Context(), "0123456789abcdef", time.Unix(4e9, 0))
+		return c.operator().RevokeToken(t.Context(), "0123456789abcdef", time.Unix(4e9, 0))
 	},
 	"by name": func(t *testing.T, c *Client) error {
-		_, err := c.RevokeTokensNamed(t.Context(), "emma")
+		_, err := c.operator().RevokeTokensNamed(t.Context(), "emma", false)
 		return err
 	},
 }
@@ -43,7 +43,7 @@ func TestStatusReportsAMissingRevocation(t *testing.T) {
 				healthAMinuteLater := func() (problems []string, anyServerMayStop bool) {
 					<-time.After(time.Minute)
 					n.set(func() { n.bank.NowNs += int64(time.Minute) })
-					status, err := c.Status(t.Context())
+					status, err := c.inspector().Status(t.Context())
 					require.NoError(t, err)
 					return status.Health()
 				}

@@ -30,7 +30,7 @@ type SearchQuery struct {
 	Reference string            // words from the reference alone
 	Metadata  map[string]string // pairs that must be present exactly
 	Account   Account           // pays or is paid in some part
-	// Owner limits the search to what that owner may see, as Gateway.Owner does.
+	// Owner limits the search to what that owner may see, as for a token with an owner.
 	Owner string
 	// Hold is the id or key of a hold, and selects its captures. SearchHolds does not accept it.
 	Hold string
@@ -57,7 +57,8 @@ type SearchQuery struct {
 	// Amounts are not indexed, so Amount needs Account, Owner, From or EffectiveFrom, and pages can be
 	// empty before the last one.
 	Amount Amount
-	// Currency is that of Amount and Net. Account or Owner can imply it; see Client.SearchCurrency.
+	// Currency is that of Amount and Net. A customer's Account implies it, and so does an Owner
+	// whose accounts all have the same one.
 	Currency Currency
 	// Net must equal what Account gains or loses in Currency, as on its statement but without the
 	// sign. Without Account, it is what Owner's accounts gain or lose together. It needs one of the

@@ -22,7 +22,7 @@ const amountHitsAtOnce = 256
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; a usage error if no currency is given or implied,
 // if it is unknown, or if the account has another one.
-func (c *Client) SearchCurrency(ctx context.Context, q SearchQuery) (currency Currency, err error) {
+func (p private) SearchCurrency(ctx context.Context, q SearchQuery) (currency Currency, err error) {
 	var kept searchCursor
 	if q.Cursor != "" {
 		if kept, err = parseSearchCursor(q.Cursor); err != nil {
@@ -30,7 +30,7 @@ func (c *Client) SearchCurrency(ctx context.Context, q SearchQuery) (currency Cu
 		}
 	}
 	account := cmp.Or(q.Account, Account(kept.Filters.Account))
-	return c.amountCurrency(ctx, cmp.Or(q.Currency, kept.Currency), account, cmp.Or(q.Owner, kept.Owner))
+	return p.c.amountCurrency(ctx, cmp.Or(q.Currency, kept.Currency), account, cmp.Or(q.Owner, kept.Owner))
 }
 
 // amountCurrency is SearchCurrency for filters that include those of the cursor.
@@ -73,7 +73,7 @@ func (c *Client) impliesCurrency(ctx context.Context, account Account, owner str
 	if account == 0 || account.OfBank() {
 		return false, nil
 	}
-	own, err := Gateway{Bank: c, Owner: owner}.Owns(ctx, account)
+	own, err := c.viewer(owner).Owns(ctx, account)
 	if errors.Is(err, ErrNoAccount) {
 		return false, nil
 	}

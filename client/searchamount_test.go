@@ -178,7 +178,7 @@ func TestSearchByAmountRefusesUnclearQueries(t *testing.T) {
 
 		// An owner does not learn the currency of another's account, or whether it exists.
 		for _, other := range []Account{dollars, dollars + 100} {
-			require.Equal(t, Currency("EUR"), must(c.SearchCurrency(t.Context(), SearchQuery{Owner: "shop", Account: other})))
+			require.Equal(t, Currency("EUR"), must(private{c}.SearchCurrency(t.Context(), SearchQuery{Owner: "shop", Account: other})))
 		}
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"raftbank/api"
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
@@ -24,21 +26,21 @@ func (c *Client) hasRefused(ctx context.Context, cluster shard.ID, h *serverapi.
 		return false
 	}
 	t, err := c.askTransfer(ctx, cluster, 0, h.ID)
-	return err == nil && slices.Equal(t.Parts, h.Parts) && slices.ContainsFunc(t.Entries, func(e Entry) bool { return e.Outcome == "no" })
+	return err == nil && slices.Equal(t.Parts, h.Parts) && slices.ContainsFunc(t.Entries, func(e api.Entry) bool { return e.Outcome == "no" })
 }
 
 // restrictRefusal removes what an owner may not know about a refusal. all has the transfer's parts,
 // and h only those that the owner sees.
-func (g Gateway) restrictRefusal(ctx context.Context, h *serverapi.SearchHit, all []Part) {
+func restrictRefusal(ctx context.Context, v ownership.Viewer, h *serverapi.SearchHit, all []Part) {
 	r := h.Refusal
-	r.Reason = g.VisibleReason(ctx, r.Reason, r.Account, all)
+	r.Reason = v.VisibleReason(ctx, r.Reason, r.Account, all)
 	named := slices.ContainsFunc(h.Parts, func(p Part) bool { return p.From == r.Account || p.To == r.Account })
 	if r.Reason == ReasonDeclined || !named {
 		r.Account = 0
 	}
 	if r.Account == 0 {
 		r.Available = ""
-	} else if own, _ := g.Owns(ctx, r.Account); !own { // if the lookup fails, the amount stays hidden
+	} else if own, _ := v.Owns(ctx, r.Account); !own { // if the lookup fails, the amount stays hidden
 		r.Available = ""
 	}
 }

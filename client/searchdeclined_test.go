@@ -57,7 +57,7 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 		expect(SearchQuery{Declined: true}, "9000003", "9000002", "9000001")
 
 		// Erased text is neither found nor shown.
-		must(c.EraseText(ctx, fuelHold(3, 0).ID))
+		must(c.Erase(ctx, Erasure{IDs: []ID{fuelHold(3, 0).ID}}))
 		expect(SearchQuery{Declined: true, Text: "fuel"}, "9000002", "9000001")
 		h := must(c.SearchHolds(ctx, ofPayer)).Holds
 		require.Len(t, h, 1)
@@ -154,8 +154,8 @@ func TestDeclinedTransfersAreListed(t *testing.T) {
 		}
 
 		// Erased text is neither found nor shown.
-		must(c.EraseText(ctx, ID{2, 2}))
-		must(c.EraseText(ctx, ID{2, 4}))
+		must(c.Erase(ctx, Erasure{IDs: []ID{{2, 2}}}))
+		must(c.Erase(ctx, Erasure{IDs: []ID{{2, 4}}}))
 		expect(SearchQuery{Text: "by"}, byBoth, byPayer)
 		expect(SearchQuery{Account: 9}, ": insufficient_funds of 9", ": no_credits of 12", byPayer, local)
 

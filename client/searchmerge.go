@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"raftbank/internal/client/conn"
+	"raftbank/internal/client/holdstate"
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
@@ -47,7 +49,7 @@ func (s *searchStream) head() rowPlace { return rowPlace{s.hits[0].TimeNs, s.sha
 type searchResult struct {
 	hits   []serverapi.SearchHit
 	next   string
-	viewer Gateway // has the owner of the query or its cursor
+	viewer ownership.Viewer // has the owner of the query or its cursor
 	Coverage
 }
 
@@ -196,14 +198,20 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 func (c *Client) completeOutcomes(ctx context.Context, hits []serverapi.SearchHit) []serverapi.SearchHit {
 	prepared := func(h *serverapi.SearchHit) bool { return h.CommitNs == 0 }
 	return dropHits(ctx, hits, prepared, func(ctx context.Context, h *serverapi.SearchHit) bool {
-		t, err := Gateway{Bank: c}.GetTransfer(ctx, h.ID.String())
-		if err != nil || !slices.Equal(t.Parts, h.Parts) {
+		r, err := c.GetTransfer(ctx, h.ID)
+		if err != nil {
 			return false // it is listed as in doubt
 		}
-		if t.Outcome == Committed {
-			h.CommitNs = t.CommittedAt.UnixNano()
+		for _, t := range append([]TransferRecord{r}, r.Others...) {
+			if holdstate.IsHold(t.Shards) || !slices.Equal(t.Parts, h.Parts) {
+				continue
+			}
+			if t.Outcome == Committed {
+				h.CommitNs = t.CommittedAt.UnixNano()
+			}
+			return t.Outcome == Aborted
 		}
-		return t.Outcome == Aborted
+		return false
 	})
 }
 
@@ -243,7 +251,7 @@ func (c *Client) ownership(ctx context.Context, owner string, q *serverapi.Searc
 		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
 			return slices.Contains(q.Accounts, uint64(a)), nil
 		}
-		name, err := c.OwnerOf(ctx, a)
+		name, err := private{c}.OwnerOf(ctx, a)
 		if errors.Is(err, ErrNoAccount) { // a declined transfer can name any number
 			return false, nil
 		}
@@ -256,10 +264,10 @@ func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *ser
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
 	all := h.Parts
-	facts := visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}
-	h.Parts, err = visibleParts(all, facts, c.ownership(ctx, owner, q))
+	facts := ownership.Facts{Committed: h.CommitNs != 0 && !q.Declined, Sender: sender}
+	h.Parts, err = ownership.VisibleParts(all, facts, c.ownership(ctx, owner, q))
 	if h.Refusal != nil {
-		Gateway{Bank: c, Owner: owner}.restrictRefusal(ctx, h, all)
+		restrictRefusal(ctx, c.viewer(owner), h, all)
 	}
 	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
 	return involved && (sender || !h.ByID), err // only the sender may find a payment by the text of its id

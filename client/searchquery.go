@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
@@ -216,10 +217,9 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi
 		}
 	}
 	if at.Hold != "" {
-		gateway := Gateway{Bank: c, Owner: at.Owner}
-		h, _, err := gateway.SelectHold(ctx, at.Hold, HoldQuery{})
+		h, err := c.searchedHold(ctx, at.Owner, at.Hold, 0)
 		if errors.Is(err, ErrHoldAmbiguous) && q.Account != 0 {
-			h, _, err = gateway.SelectHold(ctx, at.Hold, HoldQuery{From: Account(q.Account)})
+			h, err = c.searchedHold(ctx, at.Owner, at.Hold, Account(q.Account))
 		}
 		if errors.Is(err, ErrNoHold) { // that error has the key, which the caller may never have seen
 			err = &Error{Code: CodeRefused, Reason: ReasonNoHold, Phase: "route", Message: "there is no hold " + at.Hold}
@@ -240,7 +240,7 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi
 	}
 	if id, err := TextID(kind, at.Owner, text); err == nil {
 		q.IDs = append(q.IDs, id.String())
-		if key, differs := asKey(text, id); differs {
+		if key, differs := ownership.AsKey(text, id); differs {
 			q.IDs = append(q.IDs, key.String())
 		}
 	}
@@ -272,4 +272,18 @@ func (c *Client) ownerInfos(ctx context.Context, owner string, limit int) (all [
 			return all, err
 		}
 	}
+}
+
+// searchedHold returns the hold that an owner names by its id or key. from is as in HoldQuery.
+func (c *Client) searchedHold(ctx context.Context, owner, text string, from Account) (HoldInfo, error) {
+	own, err := TextID("hold", owner, text)
+	if err != nil {
+		return HoldInfo{}, err
+	}
+	v := c.viewer(owner)
+	visible := func(h HoldInfo) (bool, error) { return v.SeesHold(ctx, h, own) }
+	h, _, err := v.FindHold(text, own, func(id ID) (HoldInfo, error) {
+		return c.SelectHold(ctx, HoldQuery{ID: id, From: from, Visible: visible})
+	})
+	return h, err
 }

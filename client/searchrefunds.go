@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
@@ -74,7 +75,7 @@ func (c *Client) refundsByText(ctx context.Context, at *searchCursor) ([]*server
 	}
 	q := RefundQuery{Payment: id, Owner: at.Owner}
 	found, err := c.findPayment(ctx, q)
-	if key, differs := asKey(at.RefundOf, id); differs && errors.Is(err, ErrNoPayment) {
+	if key, differs := ownership.AsKey(at.RefundOf, id); differs && errors.Is(err, ErrNoPayment) {
 		q.Payment = key
 		found, err = c.findPayment(ctx, q)
 	}

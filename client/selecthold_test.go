@@ -115,7 +115,7 @@ func TestAmbiguousHold(t *testing.T) {
 		// Cancelling and erasing need no payer.
 		_, err = c.Cancel(ctx, id)
 		wantError(t, "cancel", err, ErrCommitted)
-		_, err = c.EraseText(ctx, id)
+		_, err = c.Erase(ctx, Erasure{IDs: []ID{id}})
 		wantError(t, "erase", err, nil)
 
 		// Each hold is still open, has lost its text, and is released by naming its payer.

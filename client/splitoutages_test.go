@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/internal/client/balances"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -123,8 +124,8 @@ func TestCursorsFromANewerTable(t *testing.T) {
 		require.Len(t, holds, 1)
 
 		// So do closing balances.
-		_, next, _ = c.ClosingPage(ctx, epoch, "", 7)
-		accounts, _, err := behind[3].ClosingPage(ctx, epoch, next, 1)
+		_, next, _ = c.balances().ClosingPage(ctx, epoch, "", 7)
+		accounts, _, err := behind[3].balances().ClosingPage(ctx, epoch, next, 1)
 		require.NoError(t, err)
 		require.Len(t, accounts, 1)
 		require.Equal(t, "8", accounts[0].Account)
@@ -148,7 +149,7 @@ func TestClosingCrossesASplit(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		ctx := t.Context()
 		var stays, moves []Opening
-		for i := 0; len(stays) < 2*closingPage; i++ {
+		for i := 0; len(stays) < 2*balances.PageSize; i++ {
 			switch o := (Opening{Name: fmt.Sprint("owner", i)}); shard.SeriesOf(o.Name) / 1024 {
 			case 0:
 				stays = append(stays, o)
@@ -157,12 +158,12 @@ func TestClosingCrossesASplit(t *testing.T) {
 			}
 		}
 		// The first page ends with C1's share of @fees and two accounts that move.
-		must(c.OpenAccounts(ctx, stays[:closingPage-14]...))
+		must(c.OpenAccounts(ctx, stays[:balances.PageSize-14]...))
 		mustTransfer(t, c, 1, uint64(Fees), 1)
 		must(c.OpenAccounts(ctx, slices.Concat(moves, stays)...))
 		epoch := must(c.Audit(ctx)).Epoch
 		closing := func() (all []string) {
-			must(0, c.Closing(ctx, epoch, func(page []AccountInfo) error {
+			must(0, c.balances().Closing(ctx, epoch, func(page []AccountInfo) error {
 				for _, a := range page {
 					all = append(all, asJSON(a))
 				}
@@ -210,7 +211,7 @@ func TestParentsTombstoneDoesNotDecideAMovedTransfer(t *testing.T) {
 		// Explain shows the vote on both parent and child, and the move.
 		b.finish(op, 1)
 		var got []string
-		for _, e := range must(c.Explain(ctx, id)).Events {
+		for _, e := range must(c.inspector().Explain(ctx, id)).Events {
 			got = append(got, fmt.Sprint(e.Cluster, " ", e.Kind, " ", e.Outcome, " ", e.Servers))
 		}
 		slices.Sort(got)
@@ -245,7 +246,7 @@ func TestMoneyInTransitSurvivesASplit(t *testing.T) {
 		n.set(n.bank.Recover)
 		n.set(n.bank.RaiseLevel)
 		for range 8 {
-			must(c.EraseText(ctx, ID{1})) // an entry on every cluster
+			must(c.Erase(ctx, Erasure{IDs: []ID{{1}}})) // an entry on every cluster
 		}
 		audits := func() (all []PastAudit) {
 			for ns := range time.Duration(8) {
@@ -276,7 +277,7 @@ func TestErasureRacesWithASplit(t *testing.T) {
 				b.split(3, true)
 			})
 			b.splitAfter(replies, 3, true)
-			must(c.EraseText(ctx, paid, ID{1}))
+			must(c.Erase(ctx, Erasure{IDs: []ID{paid, {1}}}))
 			must(c.EraseMetadata(ctx, 7))
 			require.NotContains(t, b.storedText(), "secret", "split after %d replies", replies)
 		})
@@ -301,28 +302,5 @@ func TestErasingMetadataNamesACopyThatItMissed(t *testing.T) {
 		b.set(func() { b.bank.Status[1], b.bank.Status[2] = 0, wire.StatusNotReady }) // C2 never had a copy
 		must(c.EraseMetadata(ctx, 9))
 		require.NotContains(t, b.storedText(), "secret")
-	})
-}
-
-func FuzzParseClosingCursor(f *testing.F) {
-	table := must(smallTopology().Map().Split(shard.Split{Parent: 1, Child: 3}))
-	f.Add("0.7.3~2048_4~1024_5")
-	f.Add("4095.7.1")
-	f.Fuzz(func(t *testing.T, text string) {
-		c, ok := parseClosingCursor(text, 7)
-		if !ok {
-			return
-		}
-
-		// An accepted cursor survives encoding.
-		again, ok := parseClosingCursor(c.String(), 7)
-		require.True(t, ok, "%q", text)
-		require.Equal(t, c.String(), again.String(), "%q", text)
-
-		// It never leads to a cluster that does not exist.
-		cluster, _, fits := c.place(table, 7)
-		if fits && !c.atBank() {
-			require.GreaterOrEqual(t, table.Position(cluster), 0, "%q", text)
-		}
 	})
 }

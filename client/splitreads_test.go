@@ -193,7 +193,7 @@ func statementPager(a Account, limit int, withText bool) pager {
 
 func closingPager(epoch uint32, limit int) pager {
 	return func(ctx context.Context, c *Client, cursor string) (items []string, next string) {
-		accounts, next, err := c.ClosingPage(ctx, epoch, cursor, limit)
+		accounts, next, err := c.balances().ClosingPage(ctx, epoch, cursor, limit)
 		for _, a := range must(accounts, err) {
 			items = append(items, a.Account+"|"+a.Name+" "+a.Balance)
 		}
@@ -288,7 +288,7 @@ func (w *twins) compareAnswers() {
 		return must(accounts, err)
 	})
 	w.same("check", func(c *Client) any {
-		check := must(c.CheckConservation(ctx))
+		check := must(c.auditor().CheckConservation(ctx))
 		return []any{check.OK, check.Totals, check.Note}
 	})
 }
@@ -301,8 +301,8 @@ func (w *twins) compareAccount(a Account) {
 		changes, _, noChanges := c.AccountChanges(ctx, a, ChangesQuery{})
 		holds, _, noHolds := c.Holds(ctx, a, 0)
 		incoming, _, noIncoming := c.IncomingHolds(ctx, IncomingQuery{Payee: a})
-		then := must(c.BalanceThen(ctx, a, w.now.Add(-2*time.Hour)))
-		return []any{must(changes, noChanges), withoutRows(must(holds, noHolds)...), withoutRows(must(incoming, noIncoming)...), then.Balance, then.Available}
+		then := must(c.AccountAt(ctx, a, w.now.Add(-2*time.Hour)))
+		return []any{must(changes, noChanges), withoutRows(must(holds, noHolds)...), withoutRows(must(incoming, noIncoming)...), then}
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
@@ -103,7 +104,7 @@ func TestRepeatedChangeKeepsInheritedMetadata(t *testing.T) {
 // TestCancelledAfterARestore: a restore has discarded a vote that had moved away from C1, and the id
 // was then cancelled.
 func TestCancelledAfterARestore(t *testing.T) {
-	r := TransferRecord{Shards: []ShardTransfer{
+	r := TransferRecord{Shards: []api.ShardTransfer{
 		{Shard: 1, Up: true, State: serverapi.StateMoved},
 		{Shard: 2, Up: true, State: string(Aborted), Reason: string(ReasonCancelled)},
 	}}
@@ -115,7 +116,7 @@ func TestCancelledAfterARestore(t *testing.T) {
 // TestGetTransferWaitsForWhatMoved: a hold moves to C3, and its id was also given to a transfer that
 // C1 refused. The answers of that transfer's participants must not end the search.
 func TestGetTransferWaitsForWhatMoved(t *testing.T) {
-	r := TransferRecord{Shards: []ShardTransfer{
+	r := TransferRecord{Shards: []api.ShardTransfer{
 		{Shard: 1, Up: true, State: serverapi.StateMoved},
 		{Shard: 2, Up: true, State: string(Aborted), Parts: []Part{{From: 2, To: 11, Amount: Units(1)}}, Participants: []int{1, 2}},
 		unanswered(3),

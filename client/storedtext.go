@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -49,7 +50,7 @@ func (c *Client) storedNote(ctx context.Context, r *Result) (Note, error) {
 		record, err := c.GetTransfer(ctx, t.ID)
 		return ParseNote(record.Text), err
 	}
-	found, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
+	found, err := withCurrentTable(c, func(c *Client) (api.ShardTransfer, error) {
 		return c.askTransfer(ctx, c.textCluster(append([]Part{{From: t.From, To: t.To}}, t.And...)), 0, t.ID)
 	})
 	return ParseNote(found.Text), err
@@ -60,6 +61,9 @@ func (n *Note) sameText(other *Note) bool {
 	return n.Reference == other.Reference && n.Date == other.Date && maps.Equal(n.Metadata, other.Metadata)
 }
 
+// checkTextsTimeout bounds the lookups of stored notes for one call.
+const checkTextsTimeout = 10 * time.Second
+
 // checkTexts sets TextDiffers and StoredNote of the committed transfers for which a cluster has
 // reported other text, or has not compared it. A failure does not change their outcome.
 func (c *Client) checkTexts(ctx context.Context, results ...*Result) {
@@ -69,7 +73,7 @@ func (c *Client) checkTexts(ctx context.Context, results ...*Result) {
 		if r.Outcome == Committed && r.text != txn.TextSame {
 			doubtful = append(doubtful, r)
 			if r.text == txn.TextOther {
-				timeout = restoreNotesTimeout
+				timeout = checkTextsTimeout
 			}
 		}
 	}
@@ -156,7 +160,7 @@ func (c *Client) completeTexts(ctx context.Context, payments []*serverapi.Paymen
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	eachConcurrently(lacking, func(p *serverapi.Payment) {
-		var found ShardTransfer
+		var found api.ShardTransfer
 		err := context.Cause(ctx)
 		if err == nil {
 			found, err = c.askTransfer(ctx, shard.ID(p.TextAt), 0, p.ID)

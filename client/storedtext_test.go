@@ -96,7 +96,7 @@ func TestAllReadersSeeTheSameText(t *testing.T) {
 		require.Equal(t, "payee's", r.Transfer.Note.Reference)
 
 		// An erasure removes the text for all readers, and from both clusters.
-		_, err = c.EraseText(t.Context(), id)
+		_, err = c.Erase(t.Context(), Erasure{IDs: []ID{id}})
 		require.NoError(t, err)
 		require.Equal(t, readers, referencesOf(t, c, id)[""])
 		for s := range shard.ID(2) {
@@ -229,7 +229,7 @@ func TestEveryPaymentReportsAnotherReference(t *testing.T) {
 			require.True(t, r.TextDiffers, name)
 
 			// So does any retry after an erasure.
-			must(c.EraseText(ctx, id))
+			must(c.Erase(ctx, Erasure{IDs: []ID{id}}))
 			r, err = send(id, Note{Reference: "February"})
 			require.NoError(t, err, name)
 			require.True(t, r.TextDiffers, name)

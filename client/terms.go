@@ -37,7 +37,8 @@ func (t *Transfer) terms() (ledger.Terms, error) {
 // needs an upgrade. It does not check whether the period is closed.
 //
 // Errors: ErrClosed, ErrUnavailable, a usage error.
-func (b Books) CheckEffectiveDate(ctx context.Context, date string) error {
+func (p private) CheckEffectiveDate(ctx context.Context, date string) error {
+	b := p.c.Books()
 	day, err := parseDay("effective date", date)
 	if err != nil || day == 0 {
 		return err
@@ -170,7 +171,3 @@ func (b Books) mayRefundFrom(ctx context.Context, from Account) error {
 	return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but a refund from %s requires %s",
 		conn.NotAuthorised, claims().Name, claims().Rights, b.c.displayName(ctx, from), need), "route")
 }
-
-// WhyNotRefundable says, for messages, which company accounts are never Refundable. Others can be set
-// to not refundable with CompanySettings.
-const WhyNotRefundable = "the right refund cannot pay from @world, @fx, an asset account or an account without a type"

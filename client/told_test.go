@@ -116,7 +116,7 @@ func TestFindAllResolvesMoreNamesThanItCaches(t *testing.T) {
 		require.NoError(t, err)
 		c2 := n.open(t, Options{})
 		defer c2.Close()
-		c2.accounts.limit = 100
+		c2.accounts.Limit = 100
 		_, err = c2.FindAll(t.Context(), names...)
 		require.NoError(t, err, "all are there")
 	})

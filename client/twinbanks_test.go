@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/server/search"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -122,7 +123,7 @@ func (b *indexedBank) prepared() (ops []ledger.Operation) {
 
 // storedText returns all text in the rows of all clusters.
 func (b *indexedBank) storedText() (text string) {
-	for _, s := range must(b.c.Datastore(b.t.Context(), 0, DatastoreQuery{})).Servers {
+	for _, s := range must(b.c.inspector().Datastore(b.t.Context(), 0, opsapi.DatastoreQuery{})).Servers {
 		for _, e := range s.Entries {
 			text += e.Text
 		}
@@ -313,7 +314,7 @@ func (w *twins) drain() {
 	}
 	w.open = nil
 	w.tick()
-	w.both(func(b *indexedBank) { must(b.c.EraseText(w.t.Context(), ID{1})) }) // an entry on every cluster
+	w.both(func(b *indexedBank) { must(b.c.Erase(w.t.Context(), Erasure{IDs: []ID{{1}}})) }) // an entry on every cluster
 }
 
 // refund asks for amounts that are often more than is left.
@@ -336,7 +337,7 @@ func (w *twins) erase() {
 	if len(w.holds) > 0 && w.random.IntN(3) == 0 {
 		id = oneOf(w, w.holds).ID
 	}
-	w.same("erasure", func(c *Client) any { return must(c.EraseText(w.t.Context(), id)) })
+	w.same("erasure", func(c *Client) any { return must(c.Erase(w.t.Context(), Erasure{IDs: []ID{id}})) })
 	w.erased = append(w.erased, wordOf(id))
 }
 

@@ -3,6 +3,7 @@ package client
 import (
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/core/txn"
 )
 
@@ -51,28 +52,6 @@ type Note struct {
 	HoldSeconds int64 `json:"hold_seconds,omitempty"`
 }
 
-// Step is one event in the trace of a transfer; see Options.Trace. At is the time since the start
-// of the call.
-type Step struct {
-	At    time.Duration
-	Actor string // "client", or a cluster such as "C1"
-	Text  string // for people; programs test Kind
-	Kind  StepKind
-	// With StepSent: the name of the request, such as "PREPARE", and the cluster that it went to.
-	Request, To string
-}
-
-// StepKind identifies a Step. It is empty for steps that have no code.
-type StepKind string
-
-// Kinds of steps.
-const (
-	StepSent     StepKind = "sent"      // the client sent a request
-	StepVotedYes StepKind = "voted_yes" // a cluster voted on a transfer between clusters
-	StepVotedNo  StepKind = "voted_no"
-	StepRefused  StepKind = "refused" // a cluster refused the transfer without a vote
-)
-
 // Result is the outcome of a transfer.
 type Result struct {
 	Transfer  Transfer
@@ -95,7 +74,7 @@ type Result struct {
 	Detail  string // with Unavailable and Unknown: what was tried
 	Hint    string // with Unavailable: what to do next; with Unknown: set only if that is not Resolve
 	Latency time.Duration
-	Steps   []Step // with Options.Trace
+	Steps   []api.Step // with Options.Trace
 	// Hold is set by Resolve and Cancel if the id is that of a hold or of its adjustment. Outcome is then
 	// Committed, which means that it was accepted: no money has moved under this id.
 	Hold *HoldInfo

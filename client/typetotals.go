@@ -41,8 +41,8 @@ func (t *TypeTotals) add(byName map[string]string) {
 
 // AccountTypes returns the types of the company accounts, by name. Unlike Chart it uses a cache, so
 // a change can take five seconds to show. Errors: as those of Chart.
-func (b Books) AccountTypes(ctx context.Context) (map[string]AccountType, error) {
-	c, err := b.cached(ctx, func(*ledger.Chart) bool { return true })
+func (p private) AccountTypes(ctx context.Context) (map[string]AccountType, error) {
+	c, err := p.c.Books().cached(ctx, func(*ledger.Chart) bool { return true })
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // TestUpgradeBeginsWithTheFirstCluster: until C1 has confirmed the level, and with it this client's
@@ -27,7 +28,7 @@ func TestUpgradeBeginsWithTheFirstCluster(t *testing.T) {
 		})
 
 		// C1 does not confirm, so C2 stays at its level.
-		u, err := c.FinishUpgrade(t.Context())
+		u, err := c.operator().FinishUpgrade(t.Context(), opsapi.UpgradeOptions{})
 		n.set(func() {
 			level := n.bank.State(2).Marks().Level
 			assert.Error(t, err)
@@ -37,7 +38,7 @@ func TestUpgradeBeginsWithTheFirstCluster(t *testing.T) {
 		})
 
 		// Once C1 confirms, C2 follows.
-		u, err = c.FinishUpgrade(t.Context())
+		u, err = c.operator().FinishUpgrade(t.Context(), opsapi.UpgradeOptions{})
 		n.set(func() {
 			level := n.bank.State(2).Marks().Level
 			assert.NoError(t, err)

@@ -40,7 +40,7 @@ func TestBulkPagesBesideErasures(t *testing.T) {
 	defer eraser.Wait()
 	eraser.Go(func() {
 		for _, e := range victims {
-			_, err := c.EraseText(ctx, e.ID)
+			_, err := c.Erase(ctx, client.Erasure{IDs: []client.ID{e.ID}})
 			assert.NoError(t, err)
 			erased.Add(1)
 		}

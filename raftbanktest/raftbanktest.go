@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/tempbank"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/support/buildinfo"
 )
 
@@ -84,7 +85,7 @@ func serve(t testing.TB, c *client.Client) string {
 	if err != nil {
 		t.Fatalf("raftbanktest: %v", err)
 	}
-	server := httpapi.New(httpapi.Options{Bank: c, Version: buildinfo.Version(), Listen: l.Addr()}).Server(nil)
+	server := httpapi.New(httpapi.Options{Bank: opsclient.Wrap(c), Version: buildinfo.Version(), Listen: l.Addr()}).Server(nil)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

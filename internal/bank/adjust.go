@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/holdstate"
 )
 
 // Adjustment is an accepted change of a hold's amount.
@@ -85,7 +86,7 @@ func (b *Bank) AdjustHold(ctx context.Context, who Caller, o AdjustmentOrder) (A
 // request converts the order, if the caller may make it.
 func (o *AdjustmentOrder) request(ctx context.Context, b *Bank, who Caller) (q client.Adjustment, err error) {
 	info, key, err := b.selectHold(ctx, who, o.Hold, client.HoldQuery{Capture: o.ID.Key, Unplaced: true})
-	if err = client.Adjustable(info, err); err != nil {
+	if err = holdstate.Adjustable(info, err); err != nil {
 		return q, err
 	}
 	q = client.Adjustment{ID: o.ID.Key, Hold: key, From: info.Payer(), Force: o.Force, Note: o.ID.noted(o.Note)}

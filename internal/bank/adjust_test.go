@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/client"
 )
 
@@ -81,10 +82,10 @@ func TestCancellationOvertakesItsHold(t *testing.T) {
 }
 
 // oneTombstone is a bank of one cluster in which every id is cancelled.
-type oneTombstone struct{ client.GatewayBank }
+type oneTombstone struct{ Client }
 
 func (oneTombstone) GetTransfer(context.Context, client.ID) (client.TransferRecord, error) {
-	return client.TransferRecord{Outcome: client.Aborted, Shards: []client.ShardTransfer{{State: "aborted"}}}, nil
+	return client.TransferRecord{Outcome: client.Aborted, Shards: []api.ShardTransfer{{State: "aborted"}}}, nil
 }
 
 func TestCancelledIDInABankOfOneCluster(t *testing.T) {

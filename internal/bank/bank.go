@@ -4,16 +4,16 @@ import (
 	"context"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
-// Client is what a Bank needs from a client. *client.Client implements it.
+// Client is what a Bank needs from a client. *opsclient.Client implements it.
 type Client interface {
-	client.GatewayBank
-	client.Refunder
 	accountsClient
 
 	FindAll(ctx context.Context, texts ...string) ([]client.Account, error)
 	Names(ctx context.Context, accounts ...client.Account) map[client.Account]string
+	OwnerOf(ctx context.Context, a client.Account) (string, error)
 	CurrencyOf(ctx context.Context, accounts ...client.Account) (client.Currency, error)
 	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
 	Balance(ctx context.Context, a client.Account) (client.AccountBalance, error)
@@ -22,8 +22,14 @@ type Client interface {
 	TransferBatch(ctx context.Context, ts []client.Transfer) ([]client.Result, error)
 	Resolve(ctx context.Context, id client.ID) (client.Result, error)
 	Refunds(ctx context.Context, q client.RefundQuery) (client.Refunds, error)
-	EraseText(ctx context.Context, ids ...client.ID) (unknown []client.ID, err error)
+	Refund(ctx context.Context, q client.Refund) (client.Result, error)
+	GetTransfer(ctx context.Context, id client.ID) (client.TransferRecord, error)
+	LookUp(ctx context.Context, ts []client.Transfer) ([]client.Known, error)
+	Cancel(ctx context.Context, id client.ID) (client.Result, error)
+	RefuseMissing(ctx context.Context, id client.ID, cause error) error
+	CheckEffectiveDate(ctx context.Context, date string) error
 
+	SelectHold(ctx context.Context, q client.HoldQuery) (client.HoldInfo, error)
 	PlaceHold(ctx context.Context, h client.Hold) (client.Result, error)
 	CaptureHold(ctx context.Context, q client.Capture) (client.Result, error)
 	ReleaseHoldFrom(ctx context.Context, id client.ID, from client.Account) (client.HoldInfo, error)
@@ -39,8 +45,9 @@ type Client interface {
 	SearchHolds(ctx context.Context, q client.SearchQuery) (client.HoldSearchPage, error)
 	SearchCurrency(ctx context.Context, q client.SearchQuery) (client.Currency, error)
 	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
-	Explain(ctx context.Context, id client.ID) (client.Explain, error)
+	Explain(ctx context.Context, id client.ID) (opsapi.Explain, error)
 	Books() client.Books
+	AccountTypes(ctx context.Context) (map[string]client.AccountType, error)
 	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
 }
 
@@ -64,10 +71,6 @@ func New(c Client, observe Observer) *Bank {
 		observe = func(client.Result, Part) {}
 	}
 	return &Bank{client: c, observe: observe}
-}
-
-func (b *Bank) gateway(who Caller) client.Gateway {
-	return client.Gateway{Bank: b.client, Owner: who.Owner}
 }
 
 // namedParts returns parts with the names of their accounts.

@@ -12,6 +12,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -28,7 +29,7 @@ func owner(name string) Caller {
 type market struct {
 	*Bank
 	t      *testing.T
-	client *client.Client
+	client *opsclient.Client
 	served *sessiontest.Bank
 }
 
@@ -36,7 +37,7 @@ func newMarket(t *testing.T, o client.Options) market {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
-	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", o)
+	c, err := opsclient.Open(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", o)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	m := market{New(c, nil), t, c, served}

@@ -57,7 +57,7 @@ func (b *Bank) sendTogether(ctx context.Context, who Caller, ts []client.Transfe
 	if results == nil && err != nil {
 		return sentBatch{}, err
 	}
-	return sentBatch{results, b.confirmRefusals(ctx, who, results)}, nil
+	return sentBatch{results, b.confirmRefusals(ctx, results)}, nil
 }
 
 func (b *Bank) payBatch(ctx context.Context, who Caller, orders []Order, send batchSender) (iter.Seq2[Payment, error], error) {

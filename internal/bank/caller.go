@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/ownership"
 )
 
 // Caller is on whose behalf a request is made. The zero value may do nothing.
@@ -16,7 +17,7 @@ type Caller struct {
 	Name   string   // of its token, for messages
 	Rights []string // of its token, with those that they include
 	Owner  string   // restricts it to this owner's accounts, unless it is empty
-	// PaysFrom and UpTo are as in client.Holder. Only Pay, PayAll and PayInOrder honour them.
+	// PaysFrom and UpTo are as in tokens.Holder. Only Pay, PayAll and PayInOrder honour them.
 	PaysFrom, UpTo string
 
 	everyRight bool
@@ -82,7 +83,7 @@ func (b *Bank) checkTerms(ctx context.Context, who Caller, id ID, t Terms) error
 	if err := who.maySet(t); err != nil || t.EffectiveDate == "" {
 		return err
 	}
-	dateErr := b.client.Books().CheckEffectiveDate(ctx, t.EffectiveDate)
+	dateErr := b.client.CheckEffectiveDate(ctx, t.EffectiveDate)
 	if !isInvalid(dateErr) || id.Key.IsZero() || t.EffectiveDate != time.Now().UTC().Format(time.DateOnly) {
 		return dateErr
 	}
@@ -135,7 +136,7 @@ func (c Caller) VisibleSentID(n *client.Note, key string) string {
 }
 
 func (c Caller) visibleActor(a client.Actor) client.Actor {
-	return client.Gateway{Owner: c.Owner}.VisibleActor(a)
+	return ownership.Viewer{Owner: c.Owner}.VisibleActor(a)
 }
 
 // scope returns the owner to which a query is limited: the caller's, or else the requested one.

@@ -88,7 +88,7 @@ func (b *Bank) forceCapture(ctx context.Context, who Caller, o *CaptureOrder) (P
 func (b *Bank) sendCapture(ctx context.Context, who Caller, o *CaptureOrder, q client.Capture) (Payment, error) {
 	r, err := b.client.CaptureHold(ctx, q)
 	if isMalformed(o.ID, &r) {
-		r, err = b.confirmRefusal(ctx, who, r)
+		r, err = b.confirmRefusal(ctx, r)
 	}
 	var parts []Part
 	if r.Outcome == client.Committed {

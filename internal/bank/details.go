@@ -36,7 +36,7 @@ func foundDetails(t *client.FoundTransfer) Details {
 	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
 }
 
-func visibleDetails(t *client.VisibleTransfer) Details {
+func visibleDetails(t *visibleTransfer) Details {
 	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
 }
 

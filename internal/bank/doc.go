@@ -1,6 +1,6 @@
-// Package bank is a payment as its caller knows it: with account names, the sender's own id, the
-// caller's rights, and one answer for a request and its retries. The HTTP API, the command line and
-// the webhook sender parse their input, make one call here, and format the result.
+// Package bank has the rules for requests that raftbank executes on behalf of a caller: account names,
+// the sender's own id, the caller's rights, and one answer for a request and its retries. The HTTP API,
+// the command line and the webhook sender parse their input, make one call here, and format the result.
 //
 // Bank has payments, holds, statements, search and events. Its methods Accounts, Books, Transfers,
 // Files and Import return the types for the other jobs, bound to one caller.
@@ -14,8 +14,8 @@
 //   - A refusal is final. If a request with its sender's id is not sent because an account, a hold or
 //     a payment does not exist, the id is used up before the refusal is reported.
 //   - A retry gets the stored reference, date and metadata, not its own.
-//   - A caller with an owner sees only what client.Gateway shows it. Totals are computed afterwards,
-//     from the visible parts.
+//   - A caller with an owner sees only what package ownership allows. Totals are computed
+//     afterwards, from the visible parts.
 //   - A Bank keeps no state. The package knows nothing of HTTP or terminals.
 //
 // The answer types have JSON tags, because their encoding is the same in responses and in webhooks.
@@ -25,5 +25,6 @@
 // # Where to find things
 //
 //   - Deciding from which accounts a token may pay: mayPay in caller.go.
+//   - Telling a caller's id from a key when it cancels: idToCancel in gateway.go.
 //   - Using up the id of a request whose account or hold is missing: refuse in pay.go.
 package bank

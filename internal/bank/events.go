@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/ownership"
 )
 
 const (
@@ -159,7 +160,7 @@ func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Ev
 	names := b.eventNames(ctx, events)
 	for i := range events {
 		x := &events[i]
-		parts, err := b.gateway(who).VisibleParts(ctx, involved(x))
+		parts, err := b.gateway(who).VisibleParts(ctx, involved(x), ownership.Facts{Committed: true})
 		switch {
 		case err != nil:
 			return nil, err

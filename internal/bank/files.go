@@ -223,5 +223,5 @@ func (f Files) CheckDate(ctx context.Context, date string) error {
 	if err := f.who.needBankWide(rightRead); err != nil {
 		return err
 	}
-	return f.bank.client.Books().CheckEffectiveDate(ctx, date)
+	return f.bank.client.CheckEffectiveDate(ctx, date)
 }

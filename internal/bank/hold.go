@@ -90,7 +90,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
 		End: o.End, For: o.For, UpTo: o.UpTo, Force: o.Force, Note: o.ID.noted(o.Note)})
 	if isMalformed(o.ID, &r) {
-		r, err = b.confirmRefusal(ctx, who, r)
+		r, err = b.confirmRefusal(ctx, r)
 	} else if r.RefusedLocally() { // a client with another configuration may have placed it
 		final, failed := refuse(ctx, b.client, client.Transfer{ID: o.ID.Key}, err)
 		if failed != err {
@@ -112,7 +112,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 }
 
 // Hold returns a hold, whether it is active or has ended.
-// Errors: *HoldNotFoundError; those of client.Gateway.SelectHold.
+// Errors: *HoldNotFoundError; those of gateway.SelectHold.
 func (b *Bank) Hold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
 	if err := who.need(rightRead); err != nil {
 		return Hold{}, err
@@ -157,7 +157,7 @@ func (b *Bank) ExtendHold(ctx context.Context, who Caller, ref HoldRef, end time
 }
 
 // EraseHoldText erases the text of every hold with an id, and returns the first of them. It is not
-// for callers with an owner. Errors: those of Hold and client.Client.EraseText; *ForbiddenError.
+// for callers with an owner. Errors: those of Hold and client.Client.Erase; *ForbiddenError.
 func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
 	if err := who.needBankWide(rightAccounts); err != nil {
 		return Hold{}, err
@@ -168,7 +168,7 @@ func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold
 		return seen == 1, nil
 	}})
 	if err == nil {
-		_, err = b.client.EraseText(ctx, key)
+		_, err = b.client.Erase(ctx, client.Erasure{IDs: []client.ID{key}})
 	} else if errors.As(err, new(*HoldNotFoundError)) {
 		err = cmp.Or(b.eraseUnplaced(ctx, who, ref), err)
 	}

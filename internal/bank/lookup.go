@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/client/refundpages"
 )
@@ -15,7 +16,7 @@ import (
 type Step struct {
 	Time    time.Time `json:"time"`
 	Cluster string    `json:"cluster" example:"C1"`
-	client.Entry
+	api.Entry
 	// These hide fields of Entry that Time and the payment have. They are never set.
 	TimeNs   *int64  `json:"time_ns,omitempty" hidden:"true"`
 	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"`
@@ -25,7 +26,7 @@ type Step struct {
 }
 
 // Payment returns the payment that the caller names by its id or key, with its refunds.
-// Errors: those of client.Gateway.ReadTransfer.
+// Errors: those of gateway.ReadTransfer.
 func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, error) {
 	if err := who.need(rightRead); err != nil {
 		return Payment{}, err
@@ -55,7 +56,7 @@ func canHaveRefunds(outcome client.Outcome, refundOf string) bool {
 }
 
 // stepsOf merges the rows of a transfer's clusters by time.
-func stepsOf(shards []client.ShardTransfer) (steps []Step) {
+func stepsOf(shards []api.ShardTransfer) (steps []Step) {
 	for _, s := range shards {
 		for _, e := range s.Entries {
 			// Both sides of a split have the rows from before it.
@@ -72,13 +73,13 @@ func stepsOf(shards []client.ShardTransfer) (steps []Step) {
 }
 
 // Cancel makes sure that no money moves under the id or key of a payment.
-// Errors: those of client.Gateway.Cancel; *ForbiddenError.
+// Errors: those of gateway.Cancel; *ForbiddenError.
 func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, error) {
 	if err := who.need(rightTransfer); err != nil {
 		return Payment{}, err
 	}
 	r, err := b.gateway(who).Cancel(ctx, id)
-	if errors.Is(err, client.ErrNotSender) {
+	if errors.Is(err, errNotSender) {
 		key, _ := client.ParseID(id)
 		err = forbidden("transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent", key, who.Owner)
 	}
@@ -88,14 +89,14 @@ func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, erro
 }
 
 // EraseText erases the reference, date and metadata of a payment, and returns what is left.
-// Errors: those of Payment and client.Client.EraseText.
+// Errors: those of Payment and client.Client.Erase.
 func (b *Bank) EraseText(ctx context.Context, who Caller, id string) (Payment, error) {
 	if err := who.needBankWide(rightAccounts); err != nil {
 		return Payment{}, err
 	}
 	t, err := b.gateway(who).GetTransfer(ctx, id)
 	if err == nil {
-		_, err = b.client.EraseText(ctx, t.Key)
+		_, err = b.client.Erase(ctx, client.Erasure{IDs: []client.ID{t.Key}})
 	}
 	if err != nil {
 		return Payment{}, err

@@ -42,7 +42,7 @@ func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 		doubtful, _ = b.Transfers(who).HasPaid(ctx, o.ID.Key)
 	}
 	if doubtful {
-		r, err = b.confirmRefusal(ctx, who, r)
+		r, err = b.confirmRefusal(ctx, r)
 	}
 	if r.Outcome == client.Committed {
 		b.gateway(who).RestoreNotes(ctx, &r)
@@ -131,8 +131,8 @@ func (b *Bank) convertPart(ctx context.Context, named *Part, found []client.Acco
 
 // confirmRefusals asks the bank about the transfers that the client has refused by itself. If that
 // fails, the error never claims that they were not applied.
-func (b *Bank) confirmRefusals(ctx context.Context, who Caller, results []client.Result) error {
-	err := b.gateway(who).ConfirmRefusals(ctx, results)
+func (b *Bank) confirmRefusals(ctx context.Context, results []client.Result) error {
+	err := client.Gateway{Bank: b.client}.ConfirmRefusals(ctx, results)
 	if isInvalid(err) || errors.Is(err, client.ErrRefused) {
 		return &client.Error{Code: client.CodeUnavailable, Message: err.Error(), Retryable: true}
 	}
@@ -140,9 +140,9 @@ func (b *Bank) confirmRefusals(ctx context.Context, who Caller, results []client
 }
 
 // confirmRefusal is confirmRefusals for one result. It returns the result and the error to report.
-func (b *Bank) confirmRefusal(ctx context.Context, who Caller, r client.Result) (client.Result, error) {
+func (b *Bank) confirmRefusal(ctx context.Context, r client.Result) (client.Result, error) {
 	one := []client.Result{r}
-	if err := b.confirmRefusals(ctx, who, one); err != nil {
+	if err := b.confirmRefusals(ctx, one); err != nil {
 		return one[0], err
 	}
 	return one[0], one[0].Err()
@@ -159,10 +159,10 @@ func isMalformed(id ID, r *client.Result) bool {
 // caller could pay under a new id, and a copy of this request could later pay as well.
 //
 // The result has no outcome if the error is neither a refusal nor a failure to use up the id.
-func refuse(ctx context.Context, c client.Refuser, t client.Transfer, cause error) (client.Result, error) {
+func refuse(ctx context.Context, c Client, t client.Transfer, cause error) (client.Result, error) {
 	r, err := client.Result{Transfer: t}, cause
 	if !t.ID.IsZero() {
-		err = client.RefuseMissing(ctx, c, t.ID, cause)
+		err = c.RefuseMissing(ctx, t.ID, cause)
 	}
 	e, _ := errors.AsType[*client.Error](err)
 	switch {

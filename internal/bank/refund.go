@@ -59,7 +59,7 @@ type RefundSummary struct {
 
 // Refund carries out a refund. The error is nil if and only if it has committed, except for
 // client.ErrReferenceDiffers.
-// Errors: those of client.Gateway.Refund; *ForbiddenError.
+// Errors: those of gateway.Refund; *ForbiddenError.
 func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, error) {
 	if err := who.need(rightRefund); err != nil {
 		return Payment{}, err
@@ -68,7 +68,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 	if err != nil {
 		return b.unsent(ctx, o.ID, err)
 	}
-	r, err := b.gateway(who).Refund(ctx, b.client, o.Payment, q)
+	r, err := b.gateway(who).Refund(ctx, o.Payment, q)
 	var parts []Part
 	switch {
 	case r.Outcome == client.Committed:

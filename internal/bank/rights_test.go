@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // needs says what each request requires of its caller.
@@ -38,8 +39,8 @@ var needs = []struct {
 type noClient struct{ Client }
 
 // Explain must not panic, because Trace calls it on another goroutine.
-func (noClient) Explain(context.Context, client.ID) (client.Explain, error) {
-	return client.Explain{}, nil
+func (noClient) Explain(context.Context, client.ID) (opsapi.Explain, error) {
+	return opsapi.Explain{}, nil
 }
 
 // refusals calls every exported method of a Bank without a client, and those of the types that it

@@ -65,7 +65,7 @@ func (f *roleFinder) typeOf(ctx context.Context, name string) client.AccountType
 	case name == "@fees":
 		return client.Revenue
 	case !f.read:
-		f.types, _ = f.client.Books().AccountTypes(ctx) // the payments must be reported all the same
+		f.types, _ = f.client.AccountTypes(ctx) // the payments must be reported all the same
 		f.read = true
 	}
 	return f.types[name]

@@ -88,7 +88,7 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 }
 
 // SearchCurrency returns the currency of a search's amount, which the search gives or implies.
-// Errors: those of Account and client.Client.SearchCurrency; *ForbiddenError.
+// Errors: those of Account and Client.SearchCurrency; *ForbiddenError.
 func (b *Bank) SearchCurrency(ctx context.Context, who Caller, s Search) (client.Currency, error) {
 	if err := b.restrict(ctx, who, &s); err != nil {
 		return "", err

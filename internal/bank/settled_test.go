@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/clienttest"
 )
 
@@ -49,7 +50,7 @@ func TestHoldAloneLeavesTheBalanceExact(t *testing.T) {
 
 // briefOutage is a client whose first strong read fails, as if a cluster had just been unavailable.
 type briefOutage struct {
-	*client.Client
+	*opsclient.Client
 	cluster int
 	over    bool
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/ownership"
 	"raftbank/internal/support/missingnames"
 )
 
@@ -98,7 +99,7 @@ func (b *Bank) statementOf(ctx context.Context, who Caller, account client.Accou
 		if who.Owner != "" && isAttemptToPay(&l) {
 			continue
 		}
-		parts, err := gateway.VisibleParts(ctx, l.Parts)
+		parts, err := gateway.VisibleParts(ctx, l.Parts, ownership.Facts{Committed: true})
 		if err != nil {
 			return Statement{}, err
 		}

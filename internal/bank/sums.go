@@ -43,7 +43,7 @@ type Share struct {
 
 // OfPayments adds up a payment, or the captures of a hold. payer is the name of the hold's account.
 // Without one, the payers are those of the first payment's Summary.
-// Errors: those of client.Gateway.ReadTransfer and of reading refunds; *ForbiddenError.
+// Errors: those of gateway.ReadTransfer and of reading refunds; *ForbiddenError.
 func (s Sums) OfPayments(ctx context.Context, ids []string, payer string) (PaymentSums, error) {
 	if err := s.who.need(rightRead); err != nil {
 		return PaymentSums{}, err
@@ -174,7 +174,7 @@ func (s Sums) OfOwner(ctx context.Context, now time.Time) (OwnerSums, error) {
 	if err != nil {
 		return OwnerSums{}, err
 	}
-	types, err := s.bank.client.Books().AccountTypes(ctx)
+	types, err := s.bank.client.AccountTypes(ctx)
 	if err != nil {
 		return OwnerSums{}, err
 	}

@@ -23,7 +23,7 @@ func (a Accounts) freeze(ctx context.Context, account client.Account, p client.A
 // freezer passes on only the changes that freeze an account. A change names the version that Describe
 // has returned or an older one, so it cannot lift a block that was added in between.
 type freezer struct {
-	client client.AccountChanger
+	client Client
 	who    Caller
 	read   client.AccountInfo
 }
@@ -39,8 +39,8 @@ func (f *freezer) Describe(ctx context.Context, accounts ...client.Account) ([]c
 
 // ChangeAccount implements client.AccountChanger.
 func (f *freezer) ChangeAccount(ctx context.Context, a client.Account, v client.Settings) error {
-	if !v.OnlyFreezes(f.read) {
-		return forbidden("%v: %s", f.who.need(rightAccounts), client.WhyNotFreeze)
+	if err := f.client.CheckFreeze(v, f.read); err != nil {
+		return forbidden("%v: %v", f.who.need(rightAccounts), err)
 	}
 	return f.client.ChangeAccount(ctx, a, v)
 }

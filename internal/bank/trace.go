@@ -5,7 +5,9 @@ import (
 	"context"
 	"sync"
 
+	"raftbank/api"
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // Trace is an operator's view of a key: what the leaders know, and what every server has applied.
@@ -13,7 +15,7 @@ import (
 type Trace struct {
 	// Record has the outcome "held" or "ended" for a hold, because placing one commits no payment.
 	Record client.TransferRecord
-	Logs   client.Explain
+	Logs   opsapi.Explain
 
 	// Parts are those of Record. If it has none, there is one with what the servers' logs know,
 	// which may be nothing.
@@ -70,7 +72,7 @@ func (t *Trace) AdjustedHold() string {
 }
 
 // holdOutcome returns "held" or "ended" if the rows are those of a hold, and otherwise "".
-func holdOutcome(shards []client.ShardTransfer) (outcome client.Outcome) {
+func holdOutcome(shards []api.ShardTransfer) (outcome client.Outcome) {
 	for _, s := range shards {
 		for _, e := range s.Entries {
 			switch e.Kind {
@@ -85,7 +87,7 @@ func holdOutcome(shards []client.ShardTransfer) (outcome client.Outcome) {
 }
 
 // loggedPart completes a record without parts from the servers' logs, and returns its first part.
-func (b *Bank) loggedPart(ctx context.Context, r *client.TransferRecord, logs *client.Explain) (p Part) {
+func (b *Bank) loggedPart(ctx context.Context, r *client.TransferRecord, logs *opsapi.Explain) (p Part) {
 	for _, s := range logs.Servers {
 		for _, e := range s.Entries {
 			if r.From == "" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 )
@@ -111,11 +112,11 @@ func (x Transfers) AbsentSomewhere(ctx context.Context, key client.ID) (bool, er
 		return false, err
 	}
 	r, err := partialRecord(ctx, x.bank.client, key)
-	return slices.ContainsFunc(r.Shards, func(s client.ShardTransfer) bool { return s.Up && s.State == "none" }), err
+	return slices.ContainsFunc(r.Shards, func(s api.ShardTransfer) bool { return s.Up && s.State == "none" }), err
 }
 
 // partialRecord returns what the clusters that answer have recorded under a key.
-func partialRecord(ctx context.Context, c client.GatewayBank, key client.ID) (client.TransferRecord, error) {
+func partialRecord(ctx context.Context, c Client, key client.ID) (client.TransferRecord, error) {
 	r, err := c.GetTransfer(ctx, key)
 	if r.Error != nil {
 		return r, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 )
 
@@ -18,7 +19,7 @@ const tombstonesTimeout = 2 * time.Second
 // is that of a transfer. Holds and transfers share only the ids that are not hashed. A transfer is
 // cancelled on every cluster, and a hold on its payer's. With one cluster, the two look the same, and
 // only a request that names the payer gets the hold.
-func (ref HoldRef) namesTransfer(ctx context.Context, c client.GatewayBank, h *client.HoldInfo) bool {
+func (ref HoldRef) namesTransfer(ctx context.Context, c Client, h *client.HoldInfo) bool {
 	id, err := client.ParseID(ref.ID)
 	if err != nil || id.String() != h.ID {
 		return false
@@ -34,7 +35,7 @@ func (ref HoldRef) namesTransfer(ctx context.Context, c client.GatewayBank, h *c
 	case h.Status != client.HoldCancelled, len(r.Shards) == 1 && ref.From != "":
 		return false
 	}
-	return !slices.ContainsFunc(r.Shards, func(s client.ShardTransfer) bool { return s.State != string(client.Aborted) })
+	return !slices.ContainsFunc(r.Shards, func(s api.ShardTransfer) bool { return s.State != string(client.Aborted) })
 }
 
 // eraseUnplaced erases the text of a hold that was declined or cancelled or never arrived, and that
@@ -53,7 +54,7 @@ func (b *Bank) eraseUnplaced(ctx context.Context, who Caller, ref HoldRef) error
 			return err
 		}
 	}
-	_, err = b.client.EraseText(ctx, key)
+	_, err = b.client.Erase(ctx, client.Erasure{IDs: []client.ID{key}})
 	return err
 }
 

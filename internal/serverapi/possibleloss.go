@@ -1,6 +1,6 @@
 package serverapi
 
-import "raftbank/api"
+import "raftbank/internal/serverapi/opsapi"
 
 // PossibleLossAdvice lets a server's log give the same advice as the status.
-const PossibleLossAdvice = api.PossibleLossAdvice
+const PossibleLossAdvice = opsapi.PossibleLossAdvice

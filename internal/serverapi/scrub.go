@@ -1,12 +1,12 @@
 package serverapi
 
-import "raftbank/api"
+import "raftbank/internal/serverapi/opsapi"
 
 // StorageStatus is returned by the client as the servers send it.
-type StorageStatus = api.StorageStatus
+type StorageStatus = opsapi.StorageStatus
 
 // RowRange is a part of StorageStatus.
-type RowRange = api.RowRange
+type RowRange = opsapi.RowRange
 
 // ScrubRequest makes a server scrub at full speed for the next ten seconds.
 type ScrubRequest struct {

@@ -1,26 +1,29 @@
 package serverapi
 
-import "raftbank/api"
+import (
+	"raftbank/api"
+	"raftbank/internal/serverapi/opsapi"
+)
 
 // Types that the client returns as the servers send them.
 type (
 	Account         = api.AccountInfo
 	Part            = api.Part
-	DatastoreQuery  = api.DatastoreQuery
+	DatastoreQuery  = opsapi.DatastoreQuery
 	Entry           = api.Entry
 	Freshness       = api.Freshness
-	HashAt          = api.HashAt
-	ServerCheck     = api.ServerCheck
+	HashAt          = opsapi.HashAt
+	ServerCheck     = opsapi.ServerCheck
 	HistoryLine     = api.HistoryLine
-	InDoubtTransfer = api.InDoubtTransfer
-	BrokenLink      = api.BrokenLink
+	InDoubtTransfer = opsapi.InDoubtTransfer
+	BrokenLink      = opsapi.BrokenLink
 	LearnerStatus   = api.LearnerStatus
-	ReplaceReply    = api.ReplaceReply
-	ReplaceRequest  = api.ReplaceRequest
-	ServerDatastore = api.ServerDatastore
-	ServerStatus    = api.ServerStatus
+	ReplaceReply    = opsapi.ReplaceReply
+	ReplaceRequest  = opsapi.ReplaceRequest
+	ServerDatastore = opsapi.ServerDatastore
+	ServerStatus    = opsapi.ServerStatus
 	ShardTransfer   = api.ShardTransfer
-	SplitStatus     = api.SplitStatus
+	SplitStatus     = opsapi.SplitStatus
 	Total           = api.Total
 	Hold            = api.HoldInfo
 )

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"raftbank/client"
 	"raftbank/internal/config"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // The steps in this file back up an aged bank, and recover it.
@@ -29,7 +29,7 @@ func (a *agedBank) backUp(ctx context.Context) (metrics, error) {
 	if err != nil {
 		return nil, err
 	}
-	var backup client.Backup
+	var backup opsapi.Backup
 	if err := json.Unmarshal([]byte(out), &backup); err != nil {
 		return nil, err
 	}

@@ -9,12 +9,13 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
 )
 
 // driver is the process that runs the Go client. It sends one batch at a time, and tells the replica
 // when time passes. Its own clock never advances, because the client always waits for its socket.
 type driver struct {
-	client   *client.Client
+	client   *opsclient.Client
 	bank     *shard.Topology
 	commands net.Conn
 	send     func(batch int) error
@@ -36,7 +37,7 @@ func runClient(w *workload, addrs []string, commandAddr string) (report, error) 
 	if err != nil {
 		return report{}, fmt.Errorf("prepare the workload: %w", err)
 	}
-	d := driver{client: c, bank: bank, commands: commands, send: send}
+	d := driver{client: opsclient.Wrap(c), bank: bank, commands: commands, send: send}
 	if err := errors.Join(d.sendBatches(ctx, 0, w.warmUps), d.tell(passSettleTime)); err != nil {
 		return report{}, fmt.Errorf("warm up: %w", err)
 	}

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 	"raftbank/lab/fixtures/memnet"
@@ -51,9 +52,9 @@ type bank struct {
 	servers   map[memnet.Node]*server
 	distance  atomic.Int64 // a time.Duration; see setDistance
 	fronts    [2]*clientServer
-	operator  *client.Client // no fault separates it from a running server
-	captured  chan struct{}  // customers signal each capture that is acknowledged, if a fault waits for one
-	processes sync.WaitGroup // including the killed ones, which end in the background
+	operator  *opsclient.Client // no fault separates it from a running server
+	captured  chan struct{}     // customers signal each capture that is acknowledged, if a fault waits for one
+	processes sync.WaitGroup    // including the killed ones, which end in the background
 }
 
 // A server is one server's disk, and its process if it is running.
@@ -132,10 +133,10 @@ func (b *bank) newToken(rights keys.Rights) (string, keys.Token) {
 }
 
 // connect opens a client on a node of the network.
-func (b *bank) connect(node memnet.Node, hook clienthook.Hook, o client.Options) *client.Client {
+func (b *bank) connect(node memnet.Node, hook clienthook.Hook, o client.Options) *opsclient.Client {
 	hook.Topology = b.topology
 	hook.Connect = b.newPort(node).Connect
-	c, err := client.OpenWith(clienthook.With(context.Background(), hook), "", o)
+	c, err := opsclient.Open(clienthook.With(context.Background(), hook), "", o)
 	require.NoError(b.t, err)
 	return c
 }

@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/clientserver"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/memnet"
 )
 
@@ -24,7 +25,7 @@ type clientServer struct {
 	bank    *bank
 	node    memnet.Node
 	process atomic.Pointer[clientserver.Server]
-	client  *client.Client // of the process; nil once it is killed
+	client  *opsclient.Client // of the process; nil once it is killed
 	lastID  atomic.Int64
 
 	skipsIDCheck bool // the next process starts with --skip-id-check

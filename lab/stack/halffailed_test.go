@@ -12,6 +12,8 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/serverapi/opsapi"
+	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/memnet"
 )
 
@@ -278,7 +280,7 @@ func TestBackupNamesTheTokenWhileAServerIsDown(t *testing.T) {
 
 		c := b.connect(namedClientNode, clienthook.Hook{}, client.Options{Token: stolen})
 		defer c.Close()
-		_, err := c.Backup(t.Context(), t.TempDir(), client.BackupOptions{})
+		_, err := c.BackupTo(t.Context(), backup.Plain(backup.Dir(t.TempDir())), opsapi.BackupOptions{})
 		require.ErrorIs(t, err, client.ErrUnauthorised)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
 )
 
 const (
@@ -91,7 +92,7 @@ func TestErrorsNameTheLookup(t *testing.T) {
 		require.NoError(t, err)
 		_, err = c.Balance(t.Context(), 1)
 		require.ErrorContains(t, err, want)
-		status, err := c.Status(t.Context())
+		status, err := opsclient.Wrap(c).Status(t.Context())
 		require.NoError(t, err)
 		require.ErrorContains(t, status.Error, want)
 		unready, ok := c.Ready(t.Context()).(*client.Error)

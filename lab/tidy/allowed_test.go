@@ -27,12 +27,12 @@ var allowedCalls = []allowance{
 	{
 		why:   "operating the servers moves no money",
 		where: "cli/",
-		calls: "Client.BackupTo Client.RepairFrom Client.Replace Client.Abandon Client.RevokeToken Client.RevokeTokensNamed Client.Upgrade Client.FinishUpgradeWith Client.CheckGrow Client.Grow Client.CancelGrow",
+		calls: "Client.BackupTo Client.RepairFrom Client.Replace Client.Abandon Client.RevokeToken Client.RevokeTokensNamed Client.Upgrade Client.FinishUpgrade Client.CheckGrow Client.Grow Client.CancelGrow",
 	},
 	{
 		why:   "the overview's sums over all customers are the same for every caller",
 		where: "console/overview.go",
-		calls: "Client.Books Books.Owed Books.CustomerBalances Client.PaymentTotals",
+		calls: "Client.Books Client.Owed Books.CustomerBalances Client.PaymentTotals",
 	},
 	{
 		why:   "a read shows that started servers are ready",

@@ -19,7 +19,7 @@ var (
 // readsText lists the files that may look into a message, and why.
 var readsText = map[string]string{
 	"api/error.go":                            "Naming replaces the account number that the client wrote",
-	"api/health.go":                           "does not repeat a server's name that its note begins with",
+	"internal/serverapi/opsapi/health.go":     "does not repeat a server's name that its note begins with",
 	"internal/frontend/cli/app/errors.go":     "adapts the commands in a hint to the shell and the demo",
 	"internal/frontend/cli/paycmd/payment.go": "replaces the id in a hint with the text that the user typed",
 	"internal/config/config.go":               "the TOML library has no error codes",

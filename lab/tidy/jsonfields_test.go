@@ -21,7 +21,7 @@ const (
 )
 
 // TestReferenceJSONFields checks that json-fields.md lists the fields of the types in jsonOutputs, and that
-// these reach every JSON type of the packages report and api. With -rewrite, it generates the page.
+// these reach every JSON type of the packages report, api and opsapi. With -rewrite, it generates the page.
 func TestReferenceJSONFields(t *testing.T) {
 	got, err := os.ReadFile(referenceDir + "json-fields.md")
 	if err != nil {
@@ -39,7 +39,7 @@ func TestReferenceJSONFields(t *testing.T) {
 	wantPage(t, "json-fields.md", string(got), want)
 
 	for _, f := range page.files {
-		if f.test || f.dir != reportDir && f.dir != "api" {
+		if f.test || f.dir != reportDir && f.dir != "api" && f.dir != opsapiDir {
 			continue
 		}
 		for _, spec := range f.typeSpecs() {
@@ -49,6 +49,8 @@ func TestReferenceJSONFields(t *testing.T) {
 		}
 	}
 }
+
+const opsapiDir = "internal/serverapi/opsapi"
 
 // jsonPage writes the generated part of the page.
 type jsonPage struct {
@@ -78,7 +80,7 @@ func (p *jsonPage) section(t *testing.T, output jsonOutput) string {
 	p.title = output.title
 	text := "\n## " + output.title + "\n\n"
 	dir, name, _ := strings.Cut(output.typeName, ".")
-	typ, found := p.declared(strings.Replace(dir, "report", reportDir, 1), name)
+	typ, found := p.declared(strings.NewReplacer("report", reportDir, "opsapi", opsapiDir).Replace(dir), name)
 	if !found {
 		t.Fatalf("jsonOutputs: %s is not a struct type", output.typeName)
 	}

@@ -3,6 +3,7 @@ package tidy
 import (
 	"fmt"
 	"go/types"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -26,7 +27,12 @@ func (t *tree) layer(tt *testing.T, allowed []allowance) {
 	if err != nil {
 		tt.Fatal(err)
 	}
+	tools, err := typed.importer.Import("raftbank/internal/opsclient")
+	if err != nil {
+		tt.Fatal(err)
+	}
 	guarded := guardedMethods(client)
+	maps.Copy(guarded, guardedMethods(tools))
 	used := make([][]string, len(allowed))
 	for name, object := range typed.info.Uses {
 		call := clientCall(object, guarded)
@@ -53,12 +59,12 @@ func (t *tree) layer(tt *testing.T, allowed []allowance) {
 }
 
 // guardedMethods names the methods that can reach the bank: all those of Client, and those of the
-// package's other types that take a context.
+// package's other exported types that take a context.
 func guardedMethods(client *types.Package) map[*types.Func]string {
 	guarded := map[*types.Func]string{}
 	for _, name := range client.Scope().Names() {
 		typeName, ok := client.Scope().Lookup(name).(*types.TypeName)
-		if !ok {
+		if !ok || !typeName.Exported() {
 			continue
 		}
 		for selection := range types.NewMethodSet(types.NewPointer(typeName.Type())).Methods() {

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const (
@@ -26,8 +27,14 @@ type abandonment struct {
 	absent, running []shard.ServerID
 }
 
-// Abandon implements Client.Abandon of package client, which documents it.
-func (op Operator) Abandon(ctx context.Context, servers []int) error {
+// Abandon makes clusters stop waiting for the given absent servers (see
+// ServerStatus.AwaitedServers), at the risk of losing the last payments before the outage. It
+// returns once each cluster has a leader and has removed those servers. Replace brings them back,
+// with empty data directories.
+//
+// Errors: ErrClosed; ErrRefused unless the given servers are exactly those that their clusters are
+// waiting for; ErrUnavailable.
+func (op Operator) Abandon(ctx context.Context, servers ...int) error {
 	status, err := op.status(ctx)
 	if err != nil {
 		return err
@@ -53,7 +60,7 @@ func abandonError(code, format string, args ...any) error {
 
 // planAbandon groups the servers by cluster, and checks that they are exactly the servers for which
 // each of those clusters is waiting.
-func planAbandon(status api.Status, servers []int) (plan []abandonment, err error) {
+func planAbandon(status opsapi.Status, servers []int) (plan []abandonment, err error) {
 	if len(servers) == 0 {
 		return nil, abandonError(api.CodeUsage, "name the servers to abandon")
 	}
@@ -90,7 +97,7 @@ func planAbandon(status api.Status, servers []int) (plan []abandonment, err erro
 }
 
 // awaitedServers returns the absent servers for which a cluster is waiting, in ascending order.
-func awaitedServers(c api.ShardStatus) (awaited []int) {
+func awaitedServers(c opsapi.ShardStatus) (awaited []int) {
 	for i := range c.Servers {
 		awaited = append(awaited, c.Servers[i].AwaitedServers...)
 	}
@@ -101,7 +108,7 @@ func awaitedServers(c api.ShardStatus) (awaited []int) {
 // serverArguments returns the numbers of servers as a command line has them.
 func serverArguments(servers []int) string { return strings.Trim(fmt.Sprint(servers), "[]") }
 
-func checkAwaited(c api.ShardStatus, named []int) error {
+func checkAwaited(c opsapi.ShardStatus, named []int) error {
 	for _, s := range c.Servers {
 		if s.Up && slices.Contains(named, s.Server) {
 			return abandonError(api.CodeRefused, "server %d is running with its data, so it cannot be abandoned", s.Server)

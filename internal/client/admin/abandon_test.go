@@ -6,18 +6,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/api"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 func TestPlanAbandon(t *testing.T) {
-	up := func(n int, awaited ...int) api.ServerStatus {
-		return api.ServerStatus{Server: n, Up: true, AwaitedServers: awaited}
+	up := func(n int, awaited ...int) opsapi.ServerStatus {
+		return opsapi.ServerStatus{Server: n, Up: true, AwaitedServers: awaited}
 	}
-	status := api.Status{Shards: []api.ShardStatus{
-		{Cluster: "C1", Servers: []api.ServerStatus{{Server: 1}, up(2, 1), up(3)}},
-		{Cluster: "C2", Servers: []api.ServerStatus{{Server: 4}, {Server: 5}, up(6, 4, 5), up(7, 4, 5), up(8)}},
-		{Cluster: "C3", Servers: []api.ServerStatus{{Server: 9}, up(10), up(11)}, Leader: new(10)},
-		{Cluster: "C4", Servers: []api.ServerStatus{{Server: 12}, {Server: 13}, up(14)}},
+	status := opsapi.Status{Shards: []opsapi.ShardStatus{
+		{Cluster: "C1", Servers: []opsapi.ServerStatus{{Server: 1}, up(2, 1), up(3)}},
+		{Cluster: "C2", Servers: []opsapi.ServerStatus{{Server: 4}, {Server: 5}, up(6, 4, 5), up(7, 4, 5), up(8)}},
+		{Cluster: "C3", Servers: []opsapi.ServerStatus{{Server: 9}, up(10), up(11)}, Leader: new(10)},
+		{Cluster: "C4", Servers: []opsapi.ServerStatus{{Server: 12}, {Server: 13}, up(14)}},
 	}}
 	for want, servers := range map[string][]int{
 		"[{C1 [1] [3 2]}]":                    {1, 1},

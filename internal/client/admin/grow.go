@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/excerpt"
 )
 
@@ -37,10 +38,18 @@ var growStages = [...]api.GrowStage{
 // Operator changes the servers, the format level and the tokens of a bank.
 type Operator struct {
 	*conn.View
-	Decimals *decimals.Cache // an upgrade records the decimal places
+	Places *decimals.Cache // an upgrade records the decimal places
+	// RecordOffsets, the last step of an upgrade, records the time zone's offsets for the closed days.
+	RecordOffsets func(context.Context) error
 }
 
-func (op Operator) status(ctx context.Context) (api.Status, error) {
+// at returns the operator with another version of the placement table.
+func (op Operator) at(v *conn.View) Operator {
+	op.View = v
+	return op
+}
+
+func (op Operator) status(ctx context.Context) (opsapi.Status, error) {
 	return inspect.Inspector{View: op.View}.Status(ctx)
 }
 
@@ -64,7 +73,10 @@ func (op Operator) CheckGrow(ctx context.Context, s api.Split) (api.Growth, erro
 	return run.drive(ctx)
 }
 
-// CancelGrow implements Client.CancelGrow of package client, which documents it.
+// CancelGrow cancels the split that is under way. The stage is GrowCancelled, or GrowNotStarted if
+// there was none. It needs only the first cluster and the parent, and is safe to repeat.
+//
+// Errors: ErrClosed; ErrRefused if the accounts have already moved; ErrUnavailable: call it again.
 func (op Operator) CancelGrow(ctx context.Context) (api.Growth, error) {
 	run := growRun{op: op, machine: growth.NewCancel(op.Routes), cancels: true}
 	return run.drive(ctx)
@@ -168,10 +180,10 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 	err = r.machine.Take(res.Reply)
 	state := r.state()
 	if state.Stage == api.GrowCopying || state.Stage == api.GrowHandover {
-		status, _ := conn.AskServer[api.ServerStatus](ctx, r.op.View, res.Server, wire.AdminStatus, nil) // only for display
+		status, _ := conn.AskServer[opsapi.ServerStatus](ctx, r.op.View, res.Server, wire.AdminStatus, nil) // only for display
 		if s := status.Split; s != nil && s.Child == state.Child {
 			s.Stage = string(state.Stage) // the state machine's stage is the authoritative one
-			g := api.Status{Split: s}.Growth()
+			g := opsapi.Status{Split: s}.Growth()
 			state.Learners = g.Learners
 			state.Percent = g.Percent
 			state.Waiting = g.Waiting

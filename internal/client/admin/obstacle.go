@@ -5,19 +5,19 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/inspect"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // obstacle asks a leader whether it can reach the server that is being replaced, and describes the
 // problem if it cannot. It returns "" if the leader reaches the server, or if the server does not
 // seem to have been started yet.
 func (op Operator) obstacle(ctx context.Context, leader, server shard.ServerID) string {
-	status, _ := conn.AskServer[api.ServerStatus](ctx, op.View, leader, wire.AdminStatus, nil) // the next step reports a failure
-	i := slices.IndexFunc(status.Unreached, func(l api.BrokenLink) bool { return l.Peer == int(server) })
+	status, _ := conn.AskServer[opsapi.ServerStatus](ctx, op.View, leader, wire.AdminStatus, nil) // the next step reports a failure
+	i := slices.IndexFunc(status.Unreached, func(l opsapi.BrokenLink) bool { return l.Peer == int(server) })
 	if i < 0 {
 		return ""
 	}
@@ -26,7 +26,7 @@ func (op Operator) obstacle(ctx context.Context, leader, server shard.ServerID) 
 }
 
 // describeObstacle explains a leader's broken link. own is the address that this client has for the peer.
-func describeObstacle(l api.BrokenLink, own string) string {
+func describeObstacle(l opsapi.BrokenLink, own string) string {
 	failure := fmt.Sprintf("the leader, server %d, cannot reach it at %s (%s)", l.Server, l.Addr, l.Cause)
 	switch {
 	case l.DownMs < inspect.LinkGraceMs:

@@ -10,23 +10,36 @@ import (
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
-// Replace implements Client.Replace of package client, which documents it.
-func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.ReplaceReply, error) {
+// Replace takes the next step of replacing a server that has lost its data directory, and reports
+// the progress. The cluster removes the server's old incarnation, and adds the process that was
+// started with an empty directory as a learner. The learner receives a checkpoint and the log, and
+// becomes a voter once it has caught up.
+//
+// Call Replace repeatedly, with the same random q.Attempt, until the phase is ReplacePromoted. That
+// phase is reported only for a server that has been alive since the first call. Every step is
+// recorded in the cluster's log, so any client can continue an interrupted replacement. Set q.Force
+// to replace a server that is still running.
+//
+// Errors: ErrClosed; ErrRefused if the cluster refuses; ErrUnavailable if it has no leader at
+// present, which is not Retryable if it waits for this very server (see Abandon); a usage error if
+// the bank has no such server.
+func (op Operator) Replace(ctx context.Context, q opsapi.ReplaceRequest) (opsapi.ReplaceReply, error) {
 	cluster, err := op.FindServer(ctx, q.Server)
 	if err != nil {
-		return api.ReplaceReply{}, &api.Error{Code: api.CodeUsage, Phase: wire.AdminReplace, Message: op.notAMember(ctx, q.Server)}
+		return opsapi.ReplaceReply{}, &api.Error{Code: api.CodeUsage, Phase: wire.AdminReplace, Message: op.notAMember(ctx, q.Server)}
 	}
 	var last error
 	unusable := 0 // counts the servers that have another configuration or reject the token
 	for i := range cluster.Servers {
-		reply, err := conn.AskServer[api.ReplaceReply](ctx, op.View, cluster.Servers[i].ID, wire.AdminReplace, q)
+		reply, err := conn.AskServer[opsapi.ReplaceReply](ctx, op.View, cluster.Servers[i].ID, wire.AdminReplace, q)
 		switch {
 		case errors.Is(err, conn.ErrClosed) || ctx.Err() != nil:
 			return reply, err
 		case err == nil && reply.Phase != "":
-			if reply.Phase != api.ReplacePromoted && reply.Obstacle == "" {
+			if reply.Phase != opsapi.ReplacePromoted && reply.Obstacle == "" {
 				reply.Obstacle = op.obstacle(ctx, cluster.Servers[i].ID, shard.ServerID(q.Server))
 			}
 			return reply, nil
@@ -42,10 +55,10 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 		}
 	}
 	if unusable == len(cluster.Servers) {
-		return api.ReplaceReply{}, last
+		return opsapi.ReplaceReply{}, last
 	}
 	status, _ := op.status(ctx) // silent servers wait for no other
-	return api.ReplaceReply{}, noLeader(cluster.Shard, awaitedServers(status.Cluster(int(cluster.Shard))), q.Server, last)
+	return opsapi.ReplaceReply{}, noLeader(cluster.Shard, awaitedServers(status.Cluster(int(cluster.Shard))), q.Server, last)
 }
 
 // noLeader explains why a cluster without a leader cannot replace a server. last is the last

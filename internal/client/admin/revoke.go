@@ -16,14 +16,27 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// RevokeToken implements Client.RevokeToken of package client, which documents it.
+// RevokeToken revokes the token with the given id. until must be the token's expiry. Every cluster
+// records the revocation in its log, and rejects the token from then on. Programs that check tokens
+// with Verify reject it within 10 s. The call is safe to repeat.
+//
+// Errors: ErrClosed; *Error. A retryable error names the clusters that the revocation has not
+// reached. Repeat the call until it succeeds: clusters do not copy revocations from each other, so the
+// token may otherwise still be accepted. Status reports such clusters.
 func (op Operator) RevokeToken(ctx context.Context, id string, until time.Time) error {
 	lack, err := op.ChangeAll(ctx, ledger.Revocation{Token: id, Until: until.Unix()}.Change())
 	return revocationError(lack, err)
 }
 
-// RevokeTokensNamed implements Client.RevokeTokensNamed of package client, which documents it. With
-// record, the history may have the name.
+// RevokeTokensNamed revokes all tokens of a name, wherever they were created. To allow for clock
+// skew, it covers those created before the returned cutoff, which is about a minute ahead of the
+// bank's clock. Tokens created from then on work, and another call sets a new cutoff.
+// It needs format level 5.
+//
+// The name may be a customer's, so from format level 6 on the history omits it, unless record is
+// set. The servers' list of revocations keeps it.
+//
+// Errors: as for RevokeToken.
 func (op Operator) RevokeTokensNamed(ctx context.Context, name string, record bool) (time.Time, error) {
 	if err := keys.CheckName(name); err != nil {
 		return time.Time{}, &api.Error{Code: api.CodeUsage, Phase: "change", Message: err.Error()}

@@ -12,20 +12,36 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 )
 
-// FinishUpgradeWith implements Client.FinishUpgradeWith of package client, which documents it.
-func (op Operator) FinishUpgradeWith(ctx context.Context, o api.UpgradeOptions) (api.Upgrade, error) {
-	return conn.Follow(op.View, func(v *conn.View) (api.Upgrade, error) { return Operator{v, op.Decimals}.raiseLevel(ctx, o) })
+// FinishUpgrade raises every cluster's format level, which enables the features of the new version.
+// Every server must be running that version, and must answer. Afterwards, older versions cannot
+// read the bank's logs. The call is safe to repeat, and continues after an interruption.
+//
+// The upgrade to format level 2 also records the decimal places of the bank's currencies. If the
+// configurations disagree about them, nothing is changed and the usage error lists them: decide
+// with o.Decimals. The upgrade to format level 3 permanently records the list bank_accounts,
+// which must be the same for this client and every server. Level 4 records this machine's zone
+// offsets for the closed days.
+//
+// Errors: ErrClosed; an *Error that names the servers that are too old or do not answer, or the
+// clusters that the upgrade has not reached yet.
+func (op Operator) FinishUpgrade(ctx context.Context, o opsapi.UpgradeOptions) (opsapi.Upgrade, error) {
+	u, err := conn.Follow(op.View, func(v *conn.View) (opsapi.Upgrade, error) { return op.at(v).raiseLevel(ctx, o) })
+	if err != nil {
+		return u, err
+	}
+	return u, op.RecordOffsets(ctx)
 }
 
-func (op Operator) raiseLevel(ctx context.Context, o api.UpgradeOptions) (api.Upgrade, error) {
+func (op Operator) raiseLevel(ctx context.Context, o opsapi.UpgradeOptions) (opsapi.Upgrade, error) {
 	chosen := map[string]int{}
 	for code, digits := range o.Decimals {
 		chosen[string(code)] = digits
 	}
 	if _, err := shard.ParseDigits(chosen); err != nil {
-		return api.Upgrade{}, &api.Error{Code: api.CodeUsage, Phase: "upgrade", Message: err.Error()}
+		return opsapi.Upgrade{}, &api.Error{Code: api.CodeUsage, Phase: "upgrade", Message: err.Error()}
 	}
 	status, err := op.status(ctx)
 	u, misconfigured := status.Upgrade(), otherConfiguration(&status)
@@ -45,7 +61,7 @@ func (op Operator) raiseLevel(ctx context.Context, o api.UpgradeOptions) (api.Up
 		return u, &api.Error{Code: api.CodeUnavailable, Phase: "upgrade", Retryable: true, Hint: u.Next,
 			Message: fmt.Sprintf("no answer from %s: every server must confirm that it runs the new version", shard.ServerNames(u.Silent))}
 	}
-	places := decimals.Table{View: op.View, Cache: op.Decimals}
+	places := decimals.Table{View: op.View, Cache: op.Places}
 	var table map[string]int
 	if u.Level >= ledger.LevelFacts {
 		if table, err = places.ToConfirm(ctx, chosen); err != nil {
@@ -78,7 +94,7 @@ func (op Operator) raiseLevel(ctx context.Context, o api.UpgradeOptions) (api.Up
 
 // otherConfiguration returns the error for the first server whose configuration is not the client's,
 // or nil. Such a server counts as silent, but starting it again would not help.
-func otherConfiguration(status *api.Status) *api.Error {
+func otherConfiguration(status *opsapi.Status) *api.Error {
 	for _, cluster := range status.Shards {
 		for i := range cluster.Servers {
 			if s := &cluster.Servers[i]; s.Cause == api.CauseOtherConfiguration {

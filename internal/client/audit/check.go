@@ -10,6 +10,7 @@ import (
 	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // Timing of the conservation check.
@@ -24,22 +25,32 @@ const (
 // noteRunning is the check's result while transfers are running.
 const noteRunning = "cannot compare totals while transfers are running"
 
-// CheckConservation implements Client.CheckConservation of package client, which documents it.
-func (au Auditor) CheckConservation(ctx context.Context) (api.Check, error) {
+// CheckConservation compares the hashes and totals of all replicas. Totals can be compared only
+// while the bank is idle, so it retries until no transfer is prepared and the log indexes are the
+// same in two consecutive passes, for up to 10 s or until ctx ends. Use Audit on a busy bank.
+//
+// Check.OK is false only for a proven violation: two replicas with different hashes at the same
+// index, an account below its credit line without a recorded cause, or a wrong total while the bank
+// was idle. It is nil if no violation was found but the totals could not be compared. If some
+// servers of a cluster are down, the others are checked as long as they are a majority, and Note
+// says so.
+//
+// Errors: ErrClosed.
+func (au Auditor) CheckConservation(ctx context.Context) (opsapi.Check, error) {
 	out, err := au.checkConservation(ctx)
 	hideInCheck(au.Topology, &out)
 	return out, err
 }
 
-func (au Auditor) checkConservation(ctx context.Context) (api.Check, error) {
+func (au Auditor) checkConservation(ctx context.Context) (opsapi.Check, error) {
 	end := time.Now().Add(checkBound)
-	var out api.Check
+	var out opsapi.Check
 	var before *pass
 	minority := 0
 	for {
 		now, err := conn.Follow(au.View, func(v *conn.View) (*pass, error) { return Auditor{v}.checkPass(ctx) })
 		if err != nil {
-			return api.Check{}, err
+			return opsapi.Check{}, err
 		}
 		if ctx.Err() != nil && before != nil {
 			return out, nil // this pass was cut short
@@ -85,23 +96,23 @@ type pass struct {
 
 // shardPass is one cluster's part of a pass.
 type shardPass struct {
-	check api.ShardCheck
+	check opsapi.ShardCheck
 	// leader is the leader with the highest term, whose totals the check uses. It is nil unless a
 	// majority answered.
-	leader    *api.ServerCheck
+	leader    *opsapi.ServerCheck
 	up        int
 	rejected  bool // a server has another configuration or rejects the token
 	violation string
 }
 
 func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
-	all, err := conn.Survey[api.ServerCheck](ctx, au.View, wire.AdminCheck, nil)
+	all, err := conn.Survey[opsapi.ServerCheck](ctx, au.View, wire.AdminCheck, nil)
 	if err != nil {
 		return nil, err
 	}
 	p := &pass{silent: conn.Silent(all, wire.AdminCheck), currency: au.Topology.Currency.String()}
 	for _, cluster := range all {
-		s := shardPass{check: api.ShardCheck{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Totals: []api.Total{}}}
+		s := shardPass{check: opsapi.ShardCheck{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Totals: []api.Total{}}}
 		for _, a := range cluster.Servers {
 			v := a.Value
 			v.Server = int(a.Server.ID)
@@ -127,7 +138,7 @@ func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
 
 // hasMajority reports whether a majority of the cluster has answered. Pending servers do not count.
 func (s *shardPass) hasMajority() bool {
-	newest := slices.MaxFunc(s.check.Servers, func(a, b api.ServerCheck) int { return cmp.Compare(a.Applied, b.Applied) })
+	newest := slices.MaxFunc(s.check.Servers, func(a, b opsapi.ServerCheck) int { return cmp.Compare(a.Applied, b.Applied) })
 	up := 0
 	for i := range s.check.Servers {
 		if v := &s.check.Servers[i]; v.Up && !slices.Contains(newest.Pending, v.Server) {
@@ -178,7 +189,7 @@ func (s *shardPass) inspect() {
 func (s *shardPass) compareHashes() {
 	type point struct {
 		server int
-		hash   api.HashAt
+		hash   opsapi.HashAt
 	}
 	seen := map[uint64]point{}
 	compared := 0
@@ -216,8 +227,8 @@ func (s *shardPass) compareHashes() {
 
 // judge returns the result that this pass and the previous one prove. before is nil in the first
 // pass. Totals are compared only if every cluster was at rest between the two.
-func (p *pass) judge(before *pass) api.Check {
-	out := api.Check{Shards: []api.ShardCheck{}, Total: "0", Expected: "0"}
+func (p *pass) judge(before *pass) opsapi.Check {
+	out := opsapi.Check{Shards: []opsapi.ShardCheck{}, Total: "0", Expected: "0"}
 	all := sums{}
 	violation := ""
 	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split between the passes changes the number of shards
@@ -273,7 +284,7 @@ func (p *pass) judge(before *pass) api.Check {
 
 // atRest reports whether the cluster is idle: no transfer is prepared, every committed entry is
 // applied, and the leader, its term and its applied index are those of the previous pass.
-func (s *shardPass) atRest(before *api.ServerCheck) bool {
+func (s *shardPass) atRest(before *opsapi.ServerCheck) bool {
 	a := s.leader
 	return before != nil && before.Server == a.Server && before.Term == a.Term && before.Applied == a.Applied &&
 		a.Prepared == 0 && a.Applied == a.Commit

@@ -5,6 +5,7 @@ import (
 
 	"raftbank/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // A bank that was created with --empty has one hidden account, the placeholder, on each founding
@@ -48,7 +49,7 @@ func Shown(t *shard.Topology, totals []api.Total) []api.Total {
 }
 
 // hideInCheck removes the placeholders from a conservation check.
-func hideInCheck(t *shard.Topology, c *api.Check) {
+func hideInCheck(t *shard.Topology, c *opsapi.Check) {
 	if !t.Empty() {
 		return
 	}
@@ -75,4 +76,31 @@ func withoutUnused(totals []api.Total) []api.Total {
 	return slices.DeleteFunc(slices.Clone(totals), func(t api.Total) bool {
 		return t.Currency == "" && !slices.ContainsFunc([]string{t.Customers, t.Bank, t.In, t.Out}, func(n string) bool { return n != "" && n != "0" })
 	})
+}
+
+// hideInPastAudit removes the placeholders of an empty bank from the counts, and the unnamed currency
+// from the totals if it then has neither accounts nor money.
+func hideInPastAudit(t *shard.Topology, a *api.PastAudit) {
+	if !t.Empty() {
+		return
+	}
+	without := func(totals []api.PastTotal, placeholders int64) []api.PastTotal {
+		for i := range totals {
+			if totals[i].Currency == t.Currency.String() {
+				totals[i].Accounts -= placeholders
+			}
+		}
+		return slices.DeleteFunc(totals, func(x api.PastTotal) bool {
+			return x.Currency == "" && x.Accounts == 0 && x.Customers == "0" && x.Bank == "0" && (x.InTransit == "" || x.InTransit == "0")
+		})
+	}
+	var placeholders int64
+	for i := range a.Shards {
+		s, own := &a.Shards[i], int64(0)
+		if _, ok := t.Placeholder(shard.ID(s.Shard)); ok {
+			own = 1
+		}
+		s.Totals, placeholders = without(s.Totals, own), placeholders+own
+	}
+	a.Accounts, a.Totals = a.Accounts-placeholders, without(a.Totals, placeholders)
 }

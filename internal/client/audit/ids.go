@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/serverapi/query"
 )
 
@@ -32,29 +33,33 @@ type idScan struct {
 
 	mu       sync.Mutex // guards the fields below
 	payments uint64
-	reused   map[api.ID]api.ReusedID
+	reused   map[api.ID]opsapi.ReusedID
 	more     bool
 }
 
-// CheckIDs implements Client.CheckIDs of package client, which documents it.
-func (au Auditor) CheckIDs(ctx context.Context) (api.IDCheck, error) {
-	return conn.Follow(au.View, func(v *conn.View) (api.IDCheck, error) {
-		s := &idScan{view: v, limit: api.MaxReusedIDs, reused: map[api.ID]api.ReusedID{}}
+// CheckIDs lists the ids under which more than one payment has committed. It reads the whole history
+// of every cluster, a page at a time, so it takes long on a large bank. Payments continue meanwhile,
+// and those that finish after it has begun may be left out. It starts over if the bank splits.
+//
+// Errors: ErrClosed; *Error, unavailable if a cluster does not answer.
+func (au Auditor) CheckIDs(ctx context.Context) (opsapi.IDCheck, error) {
+	return conn.Follow(au.View, func(v *conn.View) (opsapi.IDCheck, error) {
+		s := &idScan{view: v, limit: opsapi.MaxReusedIDs, reused: map[api.ID]opsapi.ReusedID{}}
 		return s.run(ctx)
 	})
 }
 
-func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
+func (s *idScan) run(ctx context.Context) (opsapi.IDCheck, error) {
 	var failure error // the first, which ends the other scans
 	conn.GatherUntil(ctx, s.view.Topology.Clusters, s.scan, func(_ int, _ *struct{}, err error) (time.Duration, bool) {
 		failure = cmp.Or(failure, err)
 		return 0, err != nil
 	})
 	if failure != nil {
-		return api.IDCheck{}, failure
+		return opsapi.IDCheck{}, failure
 	}
-	reused := slices.SortedFunc(maps.Values(s.reused), func(a, b api.ReusedID) int { return bytes.Compare(a.ID[:], b.ID[:]) })
-	return api.IDCheck{Payments: s.payments, Reused: reused, More: s.more}, nil
+	reused := slices.SortedFunc(maps.Values(s.reused), func(a, b opsapi.ReusedID) int { return bytes.Compare(a.ID[:], b.ID[:]) })
+	return opsapi.IDCheck{Payments: s.payments, Reused: reused, More: s.more}, nil
 }
 
 // scan checks the payments that one cluster reports. It stops at the row where the cluster's
@@ -96,7 +101,7 @@ func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err 
 // once even if several shards have it, because its participants and the shards that inherited it in
 // a split all store the same records. That also holds for a transfer of the whole balance
 // (Transfer.All), which commits only with its final amount.
-func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []api.ReusedID, err error) {
+func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []opsapi.ReusedID, err error) {
 	clusters := s.view.Topology.Clusters
 	answers, errs := conn.Gather(ctx, clusters, func(ctx context.Context, c shard.Cluster) (*session.Result, error) {
 		return s.view.Ask(ctx, session.Call{Shard: c.Shard, Build: func(h wire.Header) wire.Message { return wire.NewLookup(h, ids) }}, "read")
@@ -120,7 +125,7 @@ func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []
 		if len(payments[i]) > 1 {
 			var note struct{ ID string }
 			_ = json.Unmarshal([]byte(payments[i][0].Text()), &note) // other text has no id
-			reused = append(reused, api.ReusedID{ID: api.ID(id), SentID: note.ID, Payments: len(payments[i]), Clusters: where[i]})
+			reused = append(reused, opsapi.ReusedID{ID: api.ID(id), SentID: note.ID, Payments: len(payments[i]), Clusters: where[i]})
 		}
 	}
 	return reused, nil
@@ -128,7 +133,7 @@ func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []
 
 // add records how many payments were checked and which ids were reused. It reports whether the scan
 // should continue.
-func (s *idScan) add(payments int, reused []api.ReusedID) bool {
+func (s *idScan) add(payments int, reused []opsapi.ReusedID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.payments += uint64(payments)

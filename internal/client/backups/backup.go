@@ -15,41 +15,48 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
 // phaseBackup names a backup in errors.
 const phaseBackup = "backup"
 
-// Copier copies the history of a bank into a store.
+// Copier copies the history of a bank into a store, and lost history back from it.
 type Copier struct{ *conn.View }
 
-// Backup implements Client.BackupTo of package client, which documents it.
-func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOptions) (api.Backup, error) {
+// BackupTo copies the whole bank, as it is at one moment, into a store while the bank keeps
+// running. An audit fixes the moment, and the history before it is then copied from followers. If
+// the store has earlier backups of this bank, only what is new is copied. After an
+// interruption, the next call resumes.
+//
+// Errors: ErrClosed; *Error: usage if the store has another bank's backups,
+// unavailable, violation if the books do not balance.
+func (c Copier) BackupTo(ctx context.Context, store backup.Store, o opsapi.BackupOptions) (opsapi.Backup, error) {
 	signed, err := newSigning(o)
 	if err != nil {
-		return api.Backup{}, err
+		return opsapi.Backup{}, err
 	}
 	bank, err := c.bankID(ctx)
 	if err != nil {
-		return api.Backup{}, err
+		return opsapi.Backup{}, err
 	}
 	before, err := readEarlier(ctx, store, bank, o.SkipListing)
 	if err != nil {
-		return api.Backup{}, err
+		return opsapi.Backup{}, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
 	a, err := audit.Auditor{View: c.View}.ForBackup(ctx)
 	switch {
 	case err != nil:
-		return api.Backup{}, err
+		return opsapi.Backup{}, err
 	case a.Error != nil:
-		return api.Backup{}, a.Error
+		return opsapi.Backup{}, a.Error
 	}
 	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.Options.Claims == nil, Time: now, Cut: a.Epoch}
 	var topology shard.Topology
 	if p.Decimals, topology, err = decimals.ForBackup(ctx, c.View); err != nil { // after the cut, so that the table has every currency in the backup
-		return api.Backup{}, err
+		return opsapi.Backup{}, err
 	}
 	// Each split since the cut has added one cluster that the audit does not have.
 	saved := *topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards)))
@@ -57,9 +64,9 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	p.Configuration = config.Format(&saved)
 	slices.SortFunc(a.Shards, func(x, y api.ShardAudit) int { return x.Shard - y.Shard })
 	if p.Shards, err = shardsOf(a.Shards, &topology); err != nil {
-		return api.Backup{}, err
+		return opsapi.Backup{}, err
 	}
-	out := api.Backup{Dir: store.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: audit.Shown(&topology, a.Totals)}
+	out := opsapi.Backup{Dir: store.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: audit.Shown(&topology, a.Totals)}
 	if err := before.confirmGaps(ctx, &p); err != nil {
 		return out, storeError(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/serverapi/query"
 	"raftbank/internal/storage/backup"
 )
@@ -229,24 +230,24 @@ func (r *rowCopy) fetchRows(ctx context.Context, first, n uint64) ([]byte, error
 }
 
 // findLost asks the leader whether any of the n rows from first on is damaged on every server.
-func (r *rowCopy) findLost(ctx context.Context, first, n uint64) (api.RowRange, bool) {
+func (r *rowCopy) findLost(ctx context.Context, first, n uint64) (opsapi.RowRange, bool) {
 	call := session.Call{Shard: shard.ID(r.shard.Shard), Server: r.leader, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
 		return &wire.AdminRequest{Header: h, Kind: wire.AdminStatus}
 	}}
-	status, err := conn.AskFor[api.ServerStatus](ctx, r.c.View, call, phaseBackup)
+	status, err := conn.AskFor[opsapi.ServerStatus](ctx, r.c.View, call, phaseBackup)
 	if err != nil || status.Storage == nil {
-		return api.RowRange{}, false
+		return opsapi.RowRange{}, false
 	}
 	for _, lost := range status.Storage.LostRows {
 		if lost.First < first+n && first <= lost.Last {
 			return lost, true
 		}
 	}
-	return api.RowRange{}, false
+	return opsapi.RowRange{}, false
 }
 
 // lostHistory is the error of a backup that needs rows which all servers have lost.
-func (r *rowCopy) lostHistory(lost api.RowRange) error {
+func (r *rowCopy) lostHistory(lost opsapi.RowRange) error {
 	return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
 		Message: fmt.Sprintf("a backup to %s needs rows %d to %d of C%d, of which no server has an intact copy", r.earlier.store, lost.First, lost.Last, r.shard.Shard),
 		Hint:    "keep the servers running, and take those rows from an existing location of backups: raftbank repair DIR"}

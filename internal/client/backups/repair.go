@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -34,11 +35,18 @@ type repairRun struct {
 	targets map[int]*repairer.Target // by server
 }
 
-// Repair implements Client.RepairFrom of package client, which documents it.
-func Repair(ctx context.Context, view *conn.View, store backup.Store, o api.RepairOptions) (api.Repair, error) {
-	source, err := openSource(ctx, view, store, o.Time)
+// RepairFrom is CheckStorage, but also takes the history that no replica has intact from the backups in
+// a store. Later payments stay, and erased text stays erased. It also works on servers that have
+// paused because of the damage. The token needs the right operate.
+//
+// OK is true only if every server was checked afterwards and no damage remains; otherwise Error says why.
+//
+// Errors: those of CheckStorage; *Error: usage for another bank's backups,
+// violation for a damaged backup.
+func (c Copier) RepairFrom(ctx context.Context, store backup.Store, o opsapi.RepairOptions) (opsapi.Repair, error) {
+	source, err := openSource(ctx, c.View, store, o.Time)
 	if err != nil {
-		return api.Repair{}, err
+		return opsapi.Repair{}, err
 	}
 	var verifyErr error
 	if o.Verify != nil {
@@ -47,8 +55,8 @@ func Repair(ctx context.Context, view *conn.View, store backup.Store, o api.Repa
 			return verifyErr
 		}
 	}
-	r := repairRun{view: view, source: source, targets: map[int]*repairer.Target{}}
-	v := api.Repair{Point: source.Point.Name()}
+	r := repairRun{view: c.View, source: source, targets: map[int]*repairer.Target{}}
+	v := opsapi.Repair{Point: source.Point.Name()}
 	repaired := map[int]uint64{}
 	for range maxRepairChecks {
 		before := v.Blocks
@@ -89,14 +97,14 @@ func openSource(ctx context.Context, view *conn.View, store backup.Store, at tim
 // check has all servers check their storage, and repairs the damage that they report. It repairs
 // while the check is still running, because a server that has paused itself due to damage begins
 // its check only after that damage is repaired.
-func (r *repairRun) check(ctx context.Context, progress func(api.StorageCheck)) (api.StorageCheck, error) {
+func (r *repairRun) check(ctx context.Context, progress func(opsapi.StorageCheck)) (opsapi.StorageCheck, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	v, err := inspect.Inspector{View: r.view}.CheckStorage(ctx, func(v api.StorageCheck) {
+	v, err := inspect.Inspector{View: r.view}.CheckStorage(ctx, func(v opsapi.StorageCheck) {
 		if progress != nil {
 			progress(v)
 		}
-		answering := slices.DeleteFunc(slices.Clone(v.Servers), func(s api.ServerStorageCheck) bool { return s.Result == api.StorageUnchecked })
+		answering := slices.DeleteFunc(slices.Clone(v.Servers), func(s opsapi.ServerStorageCheck) bool { return s.Result == opsapi.StorageUnchecked })
 		if err := r.repair(ctx, answering); err != nil {
 			cancel(err)
 		}
@@ -111,7 +119,7 @@ func (r *repairRun) check(ctx context.Context, progress func(api.StorageCheck)) 
 }
 
 // repair repairs the known damage of servers.
-func (r *repairRun) repair(ctx context.Context, servers []api.ServerStorageCheck) error {
+func (r *repairRun) repair(ctx context.Context, servers []opsapi.ServerStorageCheck) error {
 	for _, s := range servers {
 		if passed(s) {
 			continue
@@ -129,8 +137,8 @@ func (r *repairRun) repair(ctx context.Context, servers []api.ServerStorageCheck
 	return nil
 }
 
-func passed(s api.ServerStorageCheck) bool {
-	return s.Result == api.StorageIntact || s.Result == api.StorageRepaired
+func passed(s opsapi.ServerStorageCheck) bool {
+	return s.Result == opsapi.StorageIntact || s.Result == opsapi.StorageRepaired
 }
 
 func (r *repairRun) target(server int) *repairer.Target {
@@ -165,19 +173,19 @@ func (r *repairRun) blocks() (n int) {
 // accumulateRepairs makes each server's RepairedBlocks a total over the whole run, since a single
 // check counts only the repairs made while it ran. repaired carries the totals from one check to
 // the next.
-func (r *repairRun) accumulateRepairs(servers []api.ServerStorageCheck, repaired map[int]uint64) {
+func (r *repairRun) accumulateRepairs(servers []opsapi.ServerStorageCheck, repaired map[int]uint64) {
 	for i := range servers {
 		s := &servers[i]
 		repaired[s.Server] += s.RepairedBlocks
 		s.RepairedBlocks = max(repaired[s.Server], uint64(r.target(s.Server).Blocks))
-		if s.Result == api.StorageIntact && s.RepairedBlocks > 0 {
-			s.Result = api.StorageRepaired
+		if s.Result == opsapi.StorageIntact && s.RepairedBlocks > 0 {
+			s.Result = opsapi.StorageRepaired
 		}
 	}
 }
 
 // refusal returns why the backup has not helped a server that failed its check, or nil.
-func (r *repairRun) refusal(servers []api.ServerStorageCheck) *api.Error {
+func (r *repairRun) refusal(servers []opsapi.ServerStorageCheck) *api.Error {
 	for _, s := range servers {
 		if why := r.target(s.Server).Refusal; why != nil && !passed(s) {
 			return &api.Error{Code: api.CodeViolation, Phase: phaseRepair, Message: why.Error(),

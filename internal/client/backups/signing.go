@@ -7,6 +7,7 @@ import (
 
 	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/proof"
 )
@@ -19,7 +20,7 @@ type signing struct {
 	trees  []*proof.Tree // in the order of the point's clusters
 }
 
-func newSigning(o api.BackupOptions) (*signing, error) {
+func newSigning(o opsapi.BackupOptions) (*signing, error) {
 	usage := func(format string, args ...any) error {
 		return &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Message: fmt.Sprintf(format, args...)}
 	}

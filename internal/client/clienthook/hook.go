@@ -54,9 +54,6 @@ type Hook struct {
 	// LogsCallers declares to the servers that this client writes every payment to its own request
 	// log.
 	LogsCallers bool
-	// RecordsName, in the context of a call to RevokeTokensNamed, lets the history record the name
-	// permanently. The caller must know that it is not a customer's.
-	RecordsName bool
 }
 
 type key struct{}
@@ -99,3 +96,14 @@ func ReaderOf(ctx context.Context) string {
 	name, _ := ctx.Value(readerKey{}).(string)
 	return name
 }
+
+type keepKey struct{}
+
+// KeepingIDOfMissingPayment returns a context whose refunds leave their ids unused after
+// client.ErrNoPayment, so that the caller can try another payment.
+func KeepingIDOfMissingPayment(ctx context.Context) context.Context {
+	return context.WithValue(ctx, keepKey{}, true)
+}
+
+// KeepsIDOfMissingPayment reports whether a context comes from KeepingIDOfMissingPayment.
+func KeepsIDOfMissingPayment(ctx context.Context) bool { return ctx.Value(keepKey{}) != nil }

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // SurveyTicks is the timeout of a request to one particular server, such as those of Survey.
@@ -139,10 +140,10 @@ func (v *View) ReadFrom(ctx context.Context, cluster *shard.Cluster, choice Repl
 			servers = append(servers, cluster.Servers[i].ID)
 		}
 	}
-	var replicas Answers[api.ServerStatus]
+	var replicas Answers[opsapi.ServerStatus]
 	var wg sync.WaitGroup
 	if choice.Stale || choice.Server != 0 {
-		wg.Go(func() { replicas, _ = surveyCluster[api.ServerStatus](ctx, v, cluster, wire.AdminStatus, nil) })
+		wg.Go(func() { replicas, _ = surveyCluster[opsapi.ServerStatus](ctx, v, cluster, wire.AdminStatus, nil) })
 	}
 	var f *api.Freshness
 	for _, from = range servers {

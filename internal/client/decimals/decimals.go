@@ -148,7 +148,9 @@ func (tab Table) loadDecimals(ctx context.Context) map[api.Currency]int {
 // decimalsAge is for how long Decimals reuses the bank's answer.
 const decimalsAge = 10 * time.Second
 
-// Decimals implements Client.Decimals of package client, which documents it.
+// Decimals returns the decimal places of the bank's custom currencies, and of the standard ones for
+// which it overrides Currency.Digits. It is meant for display: it asks the bank at most every 10 s
+// and waits at most 1 s, so it can lack a new currency. To convert an amount, use DecimalPlaces.
 func (tab Table) Decimals() map[api.Currency]int {
 	k := tab.Cache
 	k.mu.Lock()

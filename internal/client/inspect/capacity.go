@@ -6,25 +6,28 @@ import (
 
 	"raftbank/api"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // loadWindow is for how long Capacity measures the load.
 const loadWindow = time.Second
 
-// Capacity implements Client.Capacity of package client, which documents it.
-func (in Inspector) Capacity(ctx context.Context) (api.Capacity, error) {
+// Capacity returns each cluster's load, accounts and disk use. It takes about a second.
+//
+// Errors: ErrClosed; ErrUnavailable if ctx ends.
+func (in Inspector) Capacity(ctx context.Context) (opsapi.Capacity, error) {
 	began := time.Now()
 	before, err := in.Status(ctx)
 	if err != nil {
-		return api.Capacity{}, err
+		return opsapi.Capacity{}, err
 	}
 	if before.Error == nil && !conn.Pause(ctx, loadWindow-time.Since(began)) {
-		return api.Capacity{}, &api.Error{Code: api.CodeUnavailable, Phase: "grow", Retryable: true, Message: "interrupted while measuring the load"}
+		return opsapi.Capacity{}, &api.Error{Code: api.CodeUnavailable, Phase: "grow", Retryable: true, Message: "interrupted while measuring the load"}
 	}
 	elapsed := time.Since(began) // measured before the second request, because a silent server delays only its result
-	return conn.Follow(in.View, func(v *conn.View) (api.Capacity, error) {
+	return conn.Follow(in.View, func(v *conn.View) (opsapi.Capacity, error) {
 		now, err := Inspector{v}.Status(ctx)
-		out := api.Capacity{Placement: int(v.Routes.Version()), Clusters: []api.ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
+		out := opsapi.Capacity{Placement: int(v.Routes.Version()), Clusters: []opsapi.ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}
 		for _, cluster := range now.Shards {
 			out.Clusters = append(out.Clusters, clusterCapacity(cluster, before.Cluster(cluster.Shard), elapsed))
 		}
@@ -33,8 +36,8 @@ func (in Inspector) Capacity(ctx context.Context) (api.Capacity, error) {
 }
 
 // clusterCapacity takes its counts from the server that has applied most.
-func clusterCapacity(now, before api.ShardStatus, elapsed time.Duration) api.ClusterCapacity {
-	v, furthest := api.ClusterCapacity{Shard: now.Shard, Cluster: now.Cluster, Parent: now.Parent}, -1
+func clusterCapacity(now, before opsapi.ShardStatus, elapsed time.Duration) opsapi.ClusterCapacity {
+	v, furthest := opsapi.ClusterCapacity{Shard: now.Shard, Cluster: now.Cluster, Parent: now.Parent}, -1
 	for i := range now.Servers {
 		s := &now.Servers[i]
 		v.DiskBytes = max(v.DiskBytes, s.DiskBytes)

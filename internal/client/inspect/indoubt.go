@@ -3,19 +3,23 @@ package inspect
 import (
 	"context"
 
-	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
-// InDoubt implements Client.InDoubt of package client, which documents it.
-func (in Inspector) InDoubt(ctx context.Context) (api.InDoubt, error) {
+// InDoubt lists the transfers that are prepared but not finished, as each cluster's leader reports
+// them. For a cluster without a leader it uses the replica that reports the most, and
+// InDoubt.Shards says so. InDoubt.Error is set if no server of some cluster answers.
+//
+// Errors: ErrClosed.
+func (in Inspector) InDoubt(ctx context.Context) (opsapi.InDoubt, error) {
 	all, err := conn.Survey[serverapi.ServerInDoubt](ctx, in.View, wire.AdminInDoubt, nil)
 	if err != nil {
-		return api.InDoubt{}, err
+		return opsapi.InDoubt{}, err
 	}
-	out := api.InDoubt{Transfers: []api.InDoubtTransfer{}, Shards: []api.InDoubtShard{}, Error: conn.Silent(all, wire.AdminInDoubt)}
+	out := opsapi.InDoubt{Transfers: []opsapi.InDoubtTransfer{}, Shards: []opsapi.InDoubtShard{}, Error: conn.Silent(all, wire.AdminInDoubt)}
 	for _, cluster := range all {
 		var best *serverapi.ServerInDoubt
 		for i := range cluster.Servers {
@@ -27,7 +31,7 @@ func (in Inspector) InDoubt(ctx context.Context) (api.InDoubt, error) {
 				best = v
 			}
 		}
-		sh := api.InDoubtShard{Shard: int(cluster.Shard), Cluster: cluster.Shard.String()}
+		sh := opsapi.InDoubtShard{Shard: int(cluster.Shard), Cluster: cluster.Shard.String()}
 		if best != nil {
 			out.Transfers = append(out.Transfers, best.Transfers...)
 			sh.Server, sh.Total = &best.Server, best.Total

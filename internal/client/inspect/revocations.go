@@ -3,8 +3,8 @@ package inspect
 import (
 	"time"
 
-	"raftbank/api"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const (
@@ -17,7 +17,7 @@ const (
 
 // compareRevocations notes in each cluster the revocations that only other clusters have. lists has
 // the servers' lists by their numbers. A cluster is left out unless its leader has sent one.
-func compareRevocations(clusters []api.ShardStatus, lists map[int]*serverapi.RevocationList) {
+func compareRevocations(clusters []opsapi.ShardStatus, lists map[int]*serverapi.RevocationList) {
 	leaders := map[int]*serverapi.RevocationList{} // by index in clusters
 	for i, c := range clusters {
 		if c.Leader != nil && lists[*c.Leader] != nil {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/api"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 func TestWhichRevocationsCountAsMissing(t *testing.T) {
@@ -36,7 +36,7 @@ func TestWhichRevocationsCountAsMissing(t *testing.T) {
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			// Server 3 is a follower of C2 that lags behind.
-			clusters := []api.ShardStatus{{Leader: new(1)}, {Leader: new(2)}}
+			clusters := []opsapi.ShardStatus{{Leader: new(1)}, {Leader: new(2)}}
 			compareRevocations(clusters, map[int]*serverapi.RevocationList{1: x.c1, 2: x.c2, 3: list(1)})
 			require.Equal(t, x.missing, clusters[1].MissingRevocations)
 			require.Zero(t, clusters[0].MissingRevocations)

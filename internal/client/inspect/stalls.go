@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const (
@@ -24,8 +25,8 @@ const (
 
 // brokenLinks returns the links that have been down for a while although their peer is running. A
 // server that is simply down is reported as such, and not again for each server that dials it.
-func brokenLinks(s *api.Status) (broken []api.BrokenLink) {
-	servers := map[int]*api.ServerStatus{}
+func brokenLinks(s *opsapi.Status) (broken []opsapi.BrokenLink) {
+	servers := map[int]*opsapi.ServerStatus{}
 	for _, c := range s.Shards {
 		for i := range c.Servers {
 			servers[c.Servers[i].Server] = &c.Servers[i]
@@ -38,12 +39,12 @@ func brokenLinks(s *api.Status) (broken []api.BrokenLink) {
 			}
 		}
 	}
-	slices.SortFunc(broken, func(a, b api.BrokenLink) int { return cmp.Or(a.Peer-b.Peer, a.Server-b.Server) })
+	slices.SortFunc(broken, func(a, b opsapi.BrokenLink) int { return cmp.Or(a.Peer-b.Peer, a.Server-b.Server) })
 	return broken
 }
 
 // hasRunForGrace reports whether the peer of a link has been running for LinkGraceMs.
-func hasRunForGrace(peer *api.ServerStatus, l api.BrokenLink) bool {
+func hasRunForGrace(peer *opsapi.ServerStatus, l opsapi.BrokenLink) bool {
 	switch {
 	case peer.UptimeMs > 0:
 		return peer.UptimeMs >= LinkGraceMs
@@ -55,7 +56,7 @@ func hasRunForGrace(peer *api.ServerStatus, l api.BrokenLink) bool {
 
 // longInDoubt returns the oldest transfers that have been in doubt for longInDoubtMs. It asks only
 // the leaders that have one.
-func (in Inspector) longInDoubt(ctx context.Context, s *api.Status) (long []api.InDoubtTransfer) {
+func (in Inspector) longInDoubt(ctx context.Context, s *opsapi.Status) (long []opsapi.InDoubtTransfer) {
 	var leaders []shard.ServerID
 	for _, c := range s.Shards {
 		if l := c.LeadingServer(); l != nil && l.OldestPreparedMs >= longInDoubtMs {
@@ -70,17 +71,17 @@ func (in Inspector) longInDoubt(ctx context.Context, s *api.Status) (long []api.
 }
 
 // oldestTransfers lists each transfer once, even if several clusters have prepared it.
-func oldestTransfers(lists []serverapi.ServerInDoubt) (long []api.InDoubtTransfer) {
-	var all []api.InDoubtTransfer
+func oldestTransfers(lists []serverapi.ServerInDoubt) (long []opsapi.InDoubtTransfer) {
+	var all []opsapi.InDoubtTransfer
 	for _, list := range lists {
 		all = append(all, list.Transfers...)
 	}
-	slices.SortStableFunc(all, func(a, b api.InDoubtTransfer) int { return cmp.Compare(b.AgeMs, a.AgeMs) })
+	slices.SortStableFunc(all, func(a, b opsapi.InDoubtTransfer) int { return cmp.Compare(b.AgeMs, a.AgeMs) })
 	for _, t := range all {
 		if t.AgeMs < longInDoubtMs || len(long) == maxLongInDoubt {
 			break
 		}
-		if !slices.ContainsFunc(long, func(other api.InDoubtTransfer) bool { return other.ID == t.ID }) {
+		if !slices.ContainsFunc(long, func(other opsapi.InDoubtTransfer) bool { return other.ID == t.ID }) {
 			long = append(long, t)
 		}
 	}

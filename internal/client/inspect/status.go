@@ -10,13 +10,14 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // Inspector asks the servers of a bank about themselves.
 type Inspector struct{ *conn.View }
 
 // explainStatus fills in why a server does not serve. err is nil if the server has sent its status.
-func explainStatus(s *api.ServerStatus, err error, detail string) {
+func explainStatus(s *opsapi.ServerStatus, err error, detail string) {
 	switch e := (*api.Error)(nil); {
 	case errors.As(err, &e):
 		s.Note = e.Message
@@ -30,13 +31,18 @@ func explainStatus(s *api.ServerStatus, err error, detail string) {
 	}
 }
 
-// Status implements Client.Status of package client, which documents it.
-func (in Inspector) Status(ctx context.Context) (api.Status, error) {
+// Status asks every server for its status. A server that does not answer is listed as down, and
+// Status.Error is set if that applies to all servers of a cluster. BrokenLinks lists the servers
+// that cannot reach each other, and LongInDoubt the transfers that stay in doubt. Status.Health
+// describes all problems.
+//
+// Errors: ErrClosed.
+func (in Inspector) Status(ctx context.Context) (opsapi.Status, error) {
 	all, err := conn.Survey[serverapi.StatusReply](ctx, in.View, wire.AdminStatus, nil)
 	if err != nil {
-		return api.Status{}, err
+		return opsapi.Status{}, err
 	}
-	out := api.Status{Shards: []api.ShardStatus{}, Error: conn.Silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
+	out := opsapi.Status{Shards: []opsapi.ShardStatus{}, Error: conn.Silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
 	out.Label = in.Topology.Label
 	lists := map[int]*serverapi.RevocationList{} // by server
 	for _, cluster := range all {
@@ -44,7 +50,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 			out.Placement++
 		}
 		numbered := in.Topology.Numbered(cluster.Cluster)
-		st := api.ShardStatus{
+		st := opsapi.ShardStatus{
 			Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Parent: int(cluster.Parent),
 			First: numbered.First.String(), Last: numbered.Last.String(),
 		}
@@ -52,7 +58,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 			s := a.Value.ServerStatus
 			lists[s.Server] = a.Value.RevocationList
 			if a.Err != nil {
-				s = api.ServerStatus{Server: int(a.Server.ID), Shard: int(cluster.Shard), Role: "unknown"}
+				s = opsapi.ServerStatus{Server: int(a.Server.ID), Shard: int(cluster.Shard), Role: "unknown"}
 			}
 			explainStatus(&s, a.Err, a.Detail)
 			s.Addr = in.AddrOf(a.Server)
@@ -74,7 +80,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 // splitUnderWay returns the split that is under way. It prefers the parent's report to the first
 // cluster's, because the first cluster only opens the plan, and may learn late that it has been
 // carried out.
-func splitUnderWay(s *api.Status) (planned *api.SplitStatus) {
+func splitUnderWay(s *opsapi.Status) (planned *opsapi.SplitStatus) {
 	for _, c := range s.Shards {
 		switch v := newestSplit(&c); {
 		case v == nil:
@@ -89,7 +95,7 @@ func splitUnderWay(s *api.Status) (planned *api.SplitStatus) {
 
 // newestSplit returns the split as the leader reports it or, without a leader, the server that has
 // applied most.
-func newestSplit(c *api.ShardStatus) (v *api.SplitStatus) {
+func newestSplit(c *opsapi.ShardStatus) (v *opsapi.SplitStatus) {
 	if leader := c.LeadingServer(); leader != nil {
 		return leader.Split
 	}
@@ -100,4 +106,12 @@ func newestSplit(c *api.ShardStatus) (v *api.SplitStatus) {
 		}
 	}
 	return v
+}
+
+// Upgrade asks every server which version it runs, and reports what is left of an upgrade.
+//
+// Errors: ErrClosed.
+func (in Inspector) Upgrade(ctx context.Context) (opsapi.Upgrade, error) {
+	s, err := in.Status(ctx)
+	return s.Upgrade(), err
 }

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const (
@@ -23,14 +24,21 @@ const (
 	storageStallTimeout = 20 * time.Second
 )
 
-// CheckStorage implements Client.CheckStorage of package client, which documents it.
-func (in Inspector) CheckStorage(ctx context.Context, progress func(api.StorageCheck)) (api.StorageCheck, error) {
+// CheckStorage makes every server read and verify its history and indexes now, and waits for that
+// and for the repairs. Payments continue meanwhile. progress, which may be nil, is called several
+// times a second. The token needs the right operate.
+//
+// OK is true only if every server was checked and no damage remains; otherwise Error says why. If
+// ctx ends, the servers finish the pass at their usual pace.
+//
+// Errors: ErrClosed; that of ctx; *Error if the token or the configuration is refused.
+func (in Inspector) CheckStorage(ctx context.Context, progress func(opsapi.StorageCheck)) (opsapi.StorageCheck, error) {
 	status, err := in.Status(ctx)
 	if err != nil {
-		return api.StorageCheck{}, err
+		return opsapi.StorageCheck{}, err
 	}
 	if status.Error != nil && status.Error.Code != api.CodeUnavailable {
-		return api.StorageCheck{}, status.Error
+		return opsapi.StorageCheck{}, status.Error
 	}
 	var checks []*serverCheck
 	for _, c := range status.Shards {
@@ -43,9 +51,9 @@ func (in Inspector) CheckStorage(ctx context.Context, progress func(api.StorageC
 			return struct{}{}, in.pollScrub(ctx, c)
 		})
 		if err := cmp.Or(ctx.Err(), cmp.Or(errs...)); err != nil {
-			return api.StorageCheck{}, err
+			return opsapi.StorageCheck{}, err
 		}
-		var v api.StorageCheck
+		var v opsapi.StorageCheck
 		for _, c := range checks {
 			v.Servers = append(v.Servers, c.ServerStorageCheck)
 		}
@@ -84,24 +92,24 @@ func (in Inspector) pollScrub(ctx context.Context, c *serverCheck) error {
 
 // serverCheck follows one server's pass to its verdict.
 type serverCheck struct {
-	api.ServerStorageCheck
+	opsapi.ServerStorageCheck
 	last       serverapi.ScrubReply
 	progressAt time.Time
 }
 
-func newServerCheck(cluster string, s *api.ServerStatus, now time.Time) *serverCheck {
+func newServerCheck(cluster string, s *opsapi.ServerStatus, now time.Time) *serverCheck {
 	c := &serverCheck{progressAt: now}
-	c.ServerStorageCheck = api.ServerStorageCheck{Server: s.Server, Cluster: cluster, Result: api.StorageChecking}
+	c.ServerStorageCheck = opsapi.ServerStorageCheck{Server: s.Server, Cluster: cluster, Result: opsapi.StorageChecking}
 	switch {
 	case s.Storage != nil:
 		c.last.Storage = *s.Storage
 	case s.Cause != api.CauseNotServing:
-		c.Result, c.Note = api.StorageUnchecked, s.Note
+		c.Result, c.Note = opsapi.StorageUnchecked, s.Note
 	}
 	return c
 }
 
-func (c *serverCheck) running() bool { return c.Result == api.StorageChecking }
+func (c *serverCheck) running() bool { return c.Result == opsapi.StorageChecking }
 
 func (c *serverCheck) damaged() bool { return c.DamagedBlocks > 0 || c.last.Storage.HasDamagedFiles() }
 
@@ -130,11 +138,11 @@ func (c *serverCheck) answered(reply serverapi.ScrubReply, now time.Time) {
 	case !reply.Done || s.RepairingBlocks > 0 || s.LogDamage != "":
 		c.giveUpIfStuck(now)
 	case c.damaged():
-		c.Result = api.StorageDamaged
+		c.Result = opsapi.StorageDamaged
 	case c.RepairedBlocks > 0 || c.RepairedFiles > 0 || c.SearchRebuilt:
-		c.Result = api.StorageRepaired
+		c.Result = opsapi.StorageRepaired
 	default:
-		c.Result = api.StorageIntact
+		c.Result = opsapi.StorageIntact
 	}
 }
 
@@ -142,9 +150,9 @@ func (c *serverCheck) giveUpIfStuck(now time.Time) {
 	switch {
 	case now.Sub(c.progressAt) < storageStallTimeout:
 	case c.damaged():
-		c.Result = api.StorageDamaged
+		c.Result = opsapi.StorageDamaged
 	default:
-		c.Result = api.StorageUnchecked
+		c.Result = opsapi.StorageUnchecked
 	}
 }
 
@@ -157,15 +165,15 @@ func increase(was, now uint64) uint64 {
 }
 
 // storageError returns why a finished check has not passed, or nil.
-func storageError(servers []api.ServerStorageCheck) *api.Error {
-	count := map[api.StorageResult]int{}
+func storageError(servers []opsapi.ServerStorageCheck) *api.Error {
+	count := map[opsapi.StorageResult]int{}
 	for _, s := range servers {
 		count[s.Result]++
 	}
-	if n := count[api.StorageDamaged]; n > 0 {
+	if n := count[opsapi.StorageDamaged]; n > 0 {
 		return &api.Error{Code: api.CodeViolation, Message: fmt.Sprintf("damage remains on %d of %d servers", n, len(servers))}
 	}
-	if n := count[api.StorageUnchecked]; n > 0 {
+	if n := count[opsapi.StorageUnchecked]; n > 0 {
 		return &api.Error{Code: api.CodeUnavailable, Retryable: true, Message: fmt.Sprintf("%d of %d servers could not be checked", n, len(servers))}
 	}
 	return nil

@@ -9,35 +9,36 @@ import (
 
 	"raftbank/api"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 func TestStorageVerdict(t *testing.T) {
-	type storage = api.StorageStatus
+	type storage = opsapi.StorageStatus
 	type replies = []*serverapi.ScrubReply // half the patience apart; nil: no answer
 	reading := func(s storage) *serverapi.ScrubReply { return &serverapi.ScrubReply{Storage: s} }
 	done := func(s storage) *serverapi.ScrubReply { return &serverapi.ScrubReply{Done: true, Storage: s} }
-	up := api.ServerStatus{Up: true, Storage: &storage{RepairedBlocks: 7}}
+	up := opsapi.ServerStatus{Up: true, Storage: &storage{RepairedBlocks: 7}}
 	fine, repairing, failing := *up.Storage, storage{RepairedBlocks: 7, RepairingBlocks: 1}, storage{ScrubFailure: "too many open files"}
-	codes := map[api.StorageResult]string{api.StorageDamaged: api.CodeViolation, api.StorageUnchecked: api.CodeUnavailable}
+	codes := map[opsapi.StorageResult]string{opsapi.StorageDamaged: api.CodeViolation, opsapi.StorageUnchecked: api.CodeUnavailable}
 	for name, c := range map[string]struct {
-		status  api.ServerStatus
+		status  opsapi.ServerStatus
 		replies replies
-		want    api.StorageResult
+		want    opsapi.StorageResult
 	}{
-		"a long pass":          {up, replies{reading(fine), reading(fine), reading(fine), done(fine)}, api.StorageIntact},
-		"down":                 {api.ServerStatus{}, nil, api.StorageUnchecked},
-		"starting":             {api.ServerStatus{Cause: api.CauseNotServing}, replies{nil, done(storage{})}, api.StorageIntact},
-		"stops meanwhile":      {up, replies{reading(fine), nil, nil}, api.StorageUnchecked},
-		"stops with damage":    {up, replies{reading(repairing), nil, nil}, api.StorageDamaged},
-		"cannot read":          {up, replies{reading(failing), reading(failing)}, api.StorageUnchecked},
-		"repairs":              {up, replies{done(repairing), done(storage{RepairedBlocks: 8})}, api.StorageRepaired},
-		"restarts and repairs": {up, replies{nil, done(storage{RepairedBlocks: 1})}, api.StorageRepaired},
-		"finds no peer":        {up, replies{done(repairing), done(repairing)}, api.StorageDamaged},
-		"a lost block":         {up, replies{done(storage{LostBlocks: 1})}, api.StorageDamaged},
-		"the id index":         {up, replies{done(storage{IndexDamage: "a file"})}, api.StorageDamaged},
-		"the log":              {up, replies{done(storage{LogDamage: "a file"}), done(storage{RepairedFiles: 1})}, api.StorageRepaired},
-		"the key file":         {up, replies{done(storage{FileDamage: "a file"})}, api.StorageDamaged},
-		"the search index":     {up, replies{done(storage{SearchRebuilds: 1})}, api.StorageRepaired},
+		"a long pass":          {up, replies{reading(fine), reading(fine), reading(fine), done(fine)}, opsapi.StorageIntact},
+		"down":                 {opsapi.ServerStatus{}, nil, opsapi.StorageUnchecked},
+		"starting":             {opsapi.ServerStatus{Cause: api.CauseNotServing}, replies{nil, done(storage{})}, opsapi.StorageIntact},
+		"stops meanwhile":      {up, replies{reading(fine), nil, nil}, opsapi.StorageUnchecked},
+		"stops with damage":    {up, replies{reading(repairing), nil, nil}, opsapi.StorageDamaged},
+		"cannot read":          {up, replies{reading(failing), reading(failing)}, opsapi.StorageUnchecked},
+		"repairs":              {up, replies{done(repairing), done(storage{RepairedBlocks: 8})}, opsapi.StorageRepaired},
+		"restarts and repairs": {up, replies{nil, done(storage{RepairedBlocks: 1})}, opsapi.StorageRepaired},
+		"finds no peer":        {up, replies{done(repairing), done(repairing)}, opsapi.StorageDamaged},
+		"a lost block":         {up, replies{done(storage{LostBlocks: 1})}, opsapi.StorageDamaged},
+		"the id index":         {up, replies{done(storage{IndexDamage: "a file"})}, opsapi.StorageDamaged},
+		"the log":              {up, replies{done(storage{LogDamage: "a file"}), done(storage{RepairedFiles: 1})}, opsapi.StorageRepaired},
+		"the key file":         {up, replies{done(storage{FileDamage: "a file"})}, opsapi.StorageDamaged},
+		"the search index":     {up, replies{done(storage{SearchRebuilds: 1})}, opsapi.StorageRepaired},
 	} {
 		t.Run(name, func(t *testing.T) {
 			// The check keeps running until the last reply.
@@ -55,7 +56,7 @@ func TestStorageVerdict(t *testing.T) {
 
 			// The result decides the error code of the whole check.
 			code := ""
-			if err := storageError([]api.ServerStorageCheck{{Result: api.StorageIntact}, check.ServerStorageCheck}); err != nil {
+			if err := storageError([]opsapi.ServerStorageCheck{{Result: opsapi.StorageIntact}, check.ServerStorageCheck}); err != nil {
 				code = err.Code
 			}
 			require.Equal(t, c.want, check.Result)

@@ -400,15 +400,15 @@ type AdminRequest struct {
 
 // Kinds of AdminRequest: request body -> reply body.
 const (
-	AdminStatus    = "status"    // none -> api.ServerStatus
-	AdminDatastore = "datastore" // api.DatastoreQuery -> api.ServerDatastore
+	AdminStatus    = "status"    // none -> opsapi.ServerStatus
+	AdminDatastore = "datastore" // opsapi.DatastoreQuery -> opsapi.ServerDatastore
 	AdminExplain   = "explain"   // serverapi.ExplainQuery -> api.ShardTransfer; unlike query.Transfer, also during a replay or an alarm
 	AdminInDoubt   = "in-doubt"  // none -> serverapi.ServerInDoubt
-	AdminCheck     = "check"     // none -> api.ServerCheck
+	AdminCheck     = "check"     // none -> opsapi.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
 	AdminTrace     = "trace"     // trace.Cursor -> trace.Page; only in the demo
 	AdminAbandon   = "abandon"   // serverapi.AbandonRequest -> serverapi.AbandonReply
-	AdminReplace   = "replace"   // api.ReplaceRequest -> api.ReplaceReply
+	AdminReplace   = "replace"   // opsapi.ReplaceRequest -> opsapi.ReplaceReply
 	AdminGrow      = "grow"      // the steps of a split: see grow.go in package serverapi
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -31,7 +31,7 @@ func newLocation(log *slog.Logger) *location {
 
 // observe records the result of a backup attempt. Even a failed attempt may have replaced missing
 // files.
-func (l *location) observe(b client.Backup, succeeded bool) {
+func (l *location) observe(b opsapi.Backup, succeeded bool) {
 	recopied := b.Recopied
 	if succeeded && b.New == b.Rows { // all rows were new, so any earlier backup has been deleted
 		recopied = max(recopied, l.rows)

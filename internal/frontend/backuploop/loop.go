@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const (
@@ -31,8 +32,8 @@ const (
 type Options struct {
 	// Every is the time from the start of one backup to that of the next, at least MinInterval.
 	Every time.Duration
-	// Take takes one backup; see client.BackupOptions for skipListing.
-	Take func(ctx context.Context, skipListing bool) (client.Backup, error)
+	// Take takes one backup; see opsapi.BackupOptions for skipListing.
+	Take func(ctx context.Context, skipListing bool) (opsapi.Backup, error)
 	Log  *slog.Logger
 }
 
@@ -92,8 +93,8 @@ func (l *Loop) Run(ctx context.Context) error {
 }
 
 // take takes one backup, and abandons it if it is still running stopTimeout after the end of ctx.
-func (l *Loop) take(ctx context.Context, skipListing bool) (client.Backup, error) {
-	var taken client.Backup
+func (l *Loop) take(ctx context.Context, skipListing bool) (opsapi.Backup, error) {
+	var taken opsapi.Backup
 	var err error
 	ended := make(chan struct{})
 	go func() {
@@ -108,7 +109,7 @@ func (l *Loop) take(ctx context.Context, skipListing bool) (client.Backup, error
 	case <-ended:
 		return taken, err
 	case <-time.After(stopTimeout):
-		return client.Backup{}, ctx.Err()
+		return opsapi.Backup{}, ctx.Err()
 	}
 }
 
@@ -126,7 +127,7 @@ func codeOf(err error) string {
 	return client.CodeInternal
 }
 
-func (l *Loop) succeeded(b client.Backup, took time.Duration) {
+func (l *Loop) succeeded(b opsapi.Backup, took time.Duration) {
 	log := l.o.Log.With("point", b.Point, "new_rows", b.New, "bytes", b.Bytes, "took", took.Round(time.Millisecond))
 	switch {
 	case l.failed > 0:

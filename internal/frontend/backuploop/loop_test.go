@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // script is a loop whose backups take a second, and fail when fails says so.
@@ -27,11 +28,11 @@ type script struct {
 func newScript(fails func(at time.Duration) error) *script {
 	s, began := &script{}, time.Now()
 	s.Loop = New(Options{Every: time.Minute, Log: slog.New(slog.NewTextHandler(&s.log, nil)),
-		Take: func(_ context.Context, skipListing bool) (client.Backup, error) {
+		Take: func(_ context.Context, skipListing bool) (opsapi.Backup, error) {
 			now := time.Now()
 			s.attempts = append(s.attempts, now.Sub(began).String()+map[bool]string{false: " listed"}[skipListing])
 			<-time.After(time.Second)
-			return client.Backup{Time: now}, fails(now.Sub(began))
+			return opsapi.Backup{Time: now}, fails(now.Sub(began))
 		}})
 	return s
 }
@@ -132,16 +133,16 @@ func TestRecopiedRowsAndChangedRecipientsAreMeasuredAndLogged(t *testing.T) {
 	l, registry := newLocation(slog.New(slog.NewTextHandler(&log, nil))), prometheus.NewRegistry()
 	registry.MustRegister(l.recipientSets, l.recopied)
 	for i, c := range []struct {
-		backup client.Backup
+		backup opsapi.Backup
 		failed bool
 		want   string // sets of recipients, recopied rows and lines of the log
 	}{
-		{client.Backup{Rows: 10, New: 10}, false, "0 0 0"},
-		{client.Backup{Rows: 10, Recipients: [][]string{{}, {"a"}}}, false, "1 0 1"},
-		{client.Backup{Rows: 10, Recipients: [][]string{{"a"}, {"b"}}}, false, "2 0 2"},
-		{client.Backup{Rows: 10, Recipients: [][]string{{"a"}, {"b"}}}, false, "2 0 2"},
-		{client.Backup{Rows: 10, New: 3, Recopied: 3}, true, "2 3 3"},
-		{client.Backup{Rows: 12, New: 12, Recipients: [][]string{{"b"}}}, false, "1 13 4"},
+		{opsapi.Backup{Rows: 10, New: 10}, false, "0 0 0"},
+		{opsapi.Backup{Rows: 10, Recipients: [][]string{{}, {"a"}}}, false, "1 0 1"},
+		{opsapi.Backup{Rows: 10, Recipients: [][]string{{"a"}, {"b"}}}, false, "2 0 2"},
+		{opsapi.Backup{Rows: 10, Recipients: [][]string{{"a"}, {"b"}}}, false, "2 0 2"},
+		{opsapi.Backup{Rows: 10, New: 3, Recopied: 3}, true, "2 3 3"},
+		{opsapi.Backup{Rows: 12, New: 12, Recipients: [][]string{{"b"}}}, false, "1 13 4"},
 	} {
 		l.observe(c.backup, !c.failed)
 		m, err := registry.Gather()

@@ -17,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/console"
 	"raftbank/internal/frontend/httpapi"
@@ -30,7 +31,7 @@ import (
 type Bank interface {
 	httpapi.Bank
 	console.Bank
-	Verify(token string) (client.Holder, error)
+	Verify(token string) (tokens.Holder, error)
 	Ready(ctx context.Context) error
 	Close() error
 }

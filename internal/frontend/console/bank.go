@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const (
@@ -20,14 +21,15 @@ const (
 // Bank is what the console needs beyond the HTTP API. *client.Client implements it.
 type Bank interface {
 	Names(context.Context, ...client.Account) map[client.Account]string
-	InDoubt(context.Context) (client.InDoubt, error)
+	InDoubt(context.Context) (opsapi.InDoubt, error)
 	Books() client.Books
+	Owed(context.Context, time.Time) (map[client.Currency]string, error)
 	PaymentTotals(context.Context, client.TotalsQuery) (client.PaymentTotals, error)
 }
 
 // inDoubtList is the response of InDoubt.
 type inDoubtList struct {
-	Transfers []client.InDoubtTransfer `json:"transfers"` // oldest first
+	Transfers []opsapi.InDoubtTransfer `json:"transfers"` // oldest first
 	More      bool                     `json:"more"`      // the list was cut at maxInDoubt
 }
 
@@ -38,10 +40,10 @@ func (c *Console) InDoubt(w http.ResponseWriter, r *http.Request) {
 		unavailable(w, err)
 		return
 	}
-	slices.SortStableFunc(all.Transfers, func(a, b client.InDoubtTransfer) int { return int(b.AgeMs - a.AgeMs) })
-	list := inDoubtList{Transfers: []client.InDoubtTransfer{}}
+	slices.SortStableFunc(all.Transfers, func(a, b opsapi.InDoubtTransfer) int { return int(b.AgeMs - a.AgeMs) })
+	list := inDoubtList{Transfers: []opsapi.InDoubtTransfer{}}
 	for _, t := range all.Transfers {
-		listed := slices.ContainsFunc(list.Transfers, func(other client.InDoubtTransfer) bool { return other.ID == t.ID })
+		listed := slices.ContainsFunc(list.Transfers, func(other opsapi.InDoubtTransfer) bool { return other.ID == t.ID })
 		if listed || t.AgeMs < doubtAfter.Milliseconds() { // each participant reports the transfer
 			continue
 		}

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // fakeBank calls account N "name-N", and has these transfers in doubt.
-type fakeBank []client.InDoubtTransfer
+type fakeBank []opsapi.InDoubtTransfer
 
 func (fakeBank) Names(_ context.Context, accounts ...client.Account) map[client.Account]string {
 	names := map[client.Account]string{}
@@ -23,11 +24,13 @@ func (fakeBank) Names(_ context.Context, accounts ...client.Account) map[client.
 	return names
 }
 
-func (b fakeBank) InDoubt(context.Context) (client.InDoubt, error) {
-	return client.InDoubt{Transfers: b}, nil
+func (b fakeBank) InDoubt(context.Context) (opsapi.InDoubt, error) {
+	return opsapi.InDoubt{Transfers: b}, nil
 }
 
 func (fakeBank) Books() client.Books { return client.Books{} }
+
+func (fakeBank) Owed(context.Context, time.Time) (map[client.Currency]string, error) { return nil, nil }
 
 func TestInDoubt(t *testing.T) {
 	for _, c := range []struct {
@@ -41,7 +44,7 @@ func TestInDoubt(t *testing.T) {
 		var bank fakeBank
 		for id, ages := range c.agesMs {
 			for _, age := range ages {
-				bank = append(bank, client.InDoubtTransfer{ID: id, From: "1", To: "2", AgeMs: age})
+				bank = append(bank, opsapi.InDoubtTransfer{ID: id, From: "1", To: "2", AgeMs: age})
 			}
 		}
 		console, w := New(time.Now), httptest.NewRecorder()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/client"
 )
 
@@ -103,7 +104,7 @@ func TestOnlyRecentTracesAreKept(t *testing.T) {
 		return v.Steps
 	}
 	first := result(client.Committed, client.Cross, 2*time.Millisecond)
-	first.Steps = []client.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES"}}
+	first.Steps = []api.Step{{At: time.Millisecond, Actor: "C1", Text: "voted YES"}}
 	s.Observe(first)
 	if got := get(first.Transfer.ID.String()); !slices.Equal(got, []step{{AtUs: 1000, Actor: "C1", Text: "voted YES"}}) {
 		t.Errorf("got steps %+v, want only C1's YES vote at 1000 us", got)

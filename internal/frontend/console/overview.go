@@ -30,7 +30,7 @@ func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
 	}
 	var out owed
 	var err error
-	out.Balances, err = c.Bank.Books().Owed(r.Context(), at)
+	out.Balances, err = c.Bank.Owed(r.Context(), at)
 	if err == nil && at.IsZero() {
 		out.Gross, err = c.Bank.Books().CustomerBalances(r.Context())
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 )
 
 // tokenRecheckInterval bounds how long a request continues after this server has learned that its
@@ -47,7 +48,7 @@ func (r right) alternatives() []string {
 func (r right) String() string { return strings.Join(r.alternatives(), " or ") }
 
 // heldBy reports whether the holder of a token has the right r.
-func (r right) heldBy(h client.Holder) bool {
+func (r right) heldBy(h tokens.Holder) bool {
 	return slices.ContainsFunc(r.alternatives(), func(name string) bool { return slices.Contains(h.Rights, name) })
 }
 
@@ -177,8 +178,8 @@ var rights = map[string]right{
 // admit authenticates a request and checks that its caller has the required right, need. It returns
 // the token's holder, or the Problem with which to refuse the request. The holder is zero on an
 // open route and in an open bank.
-func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
-	noHolder := client.Holder{}
+func (a *API) admit(r *http.Request, need right) (tokens.Holder, *Problem) {
+	noHolder := tokens.Holder{}
 	// Prevent cross-site request forgery. A page of another site must neither pay with the user's
 	// cookie nor sign the user in with that site's token.
 	if err := a.checkOrigin(r); err != nil {
@@ -211,7 +212,7 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 
 // adviceFor returns a sentence on how to get a missing right, or "" if a token with that right could
 // not keep the holder's limits.
-func adviceFor(holder client.Holder, need right) string {
+func adviceFor(holder tokens.Holder, need right) string {
 	const create = ". Create another token on a machine that has bank.key: raftbank token create NAME --rights "
 	switch {
 	case holder.PaysFrom != "":
@@ -226,9 +227,9 @@ func adviceFor(holder client.Holder, need right) string {
 
 // verifyFor checks the token of a request. The routes in forOutages accept a token even if the bank
 // cannot confirm that it has not been revoked.
-func (a *API) verifyFor(r *http.Request, token string) (client.Holder, error) {
+func (a *API) verifyFor(r *http.Request, token string) (tokens.Holder, error) {
 	holder, err := a.verify(token)
-	if unconfirmed, ok := errors.AsType[*client.UnconfirmedTokenError](err); ok && forOutages[r.Pattern] {
+	if unconfirmed, ok := errors.AsType[*tokens.UnconfirmedTokenError](err); ok && forOutages[r.Pattern] {
 		return unconfirmed.Holder, nil
 	}
 	return holder, err

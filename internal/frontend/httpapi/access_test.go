@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/network/keys"
 )
@@ -106,12 +107,12 @@ func newProtectedAPI(t *testing.T, b Bank) (api *API, sign, foreign func(rights 
 	}
 	own, sign := authority(1)
 	_, foreign = authority(2)
-	verify := func(token string) (client.Holder, error) {
+	verify := func(token string) (tokens.Holder, error) {
 		k, err := own.Check(token, time.Now())
 		if err != nil {
-			return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
+			return tokens.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
 		}
-		return client.Holder{Name: k.Name, Rights: k.Rights.Names(), Until: k.Until}, nil
+		return tokens.Holder{Name: k.Name, Rights: k.Rights.Names(), Until: k.Until}, nil
 	}
 	api = New(Options{Bank: b, Listen: &net.TCPAddr{IP: net.IPv4zero}, Verify: verify})
 	for _, pattern := range externalRoutes {

@@ -10,17 +10,18 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
 // upgradedBank returns a client of a new bank at the highest format level.
-func upgradedBank(t *testing.T) (*client.Client, *sessiontest.Bank) {
+func upgradedBank(t *testing.T) (*opsclient.Client, *sessiontest.Bank) {
 	bank, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	for _, s := range bank.Topology.Servers() {
 		bank.Handle(s.ID, &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}})
 	}
-	c, err := client.Open(t.Context(), bank.Topology.Clusters[0].Servers[0].Addr)
+	c, err := opsclient.Open(t.Context(), bank.Topology.Clusters[0].Servers[0].Addr, client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,9 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/tokens"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/requestlog"
 )
 
@@ -23,8 +26,8 @@ import (
 type Bank interface {
 	bank.Client
 
-	Status(ctx context.Context) (client.Status, error)
-	Capacity(ctx context.Context) (client.Capacity, error)
+	Status(ctx context.Context) (opsapi.Status, error)
+	Capacity(ctx context.Context) (opsapi.Capacity, error)
 	Forecast(ctx context.Context) client.Forecast
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
@@ -36,7 +39,7 @@ type Bank interface {
 	pastBank
 }
 
-var _ Bank = (*client.Client)(nil)
+var _ Bank = (*opsclient.Client)(nil)
 
 // Options configure an API.
 type Options struct {
@@ -45,7 +48,7 @@ type Options struct {
 	Listen  net.Addr // an open bank is served only on a loopback address
 	// Verify checks a token, as client.Client does. If it is nil, the bank is open and requires no
 	// tokens.
-	Verify func(token string) (client.Holder, error)
+	Verify func(token string) (tokens.Holder, error)
 	// OwnName returns the name of the token with which Bank reaches the servers. May be nil.
 	OwnName func() string
 	// SignOn adds single sign-on to Verify, which must then be set. May be nil.
@@ -72,7 +75,7 @@ type Options struct {
 type API struct {
 	bank     Bank // for status, audits, names and currencies
 	payments *bank.Bank
-	verify   func(token string) (client.Holder, error) // nil: the bank is open
+	verify   func(token string) (tokens.Holder, error) // nil: the bank is open
 	ownName  func() string                             // may be nil
 	signOn   *SignOn                                   // may be nil
 	local    bool                                      // the server listens on a loopback address

@@ -15,6 +15,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/serverapi/errcode"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clienttest"
 )
 
@@ -306,22 +307,22 @@ func TestRequestsBeyondALimitAreRefused(t *testing.T) {
 
 func TestAnyServerMayStopOnlyIfAllAreUpAndCaughtUp(t *testing.T) {
 	one := 1
-	servers := func(change func(*client.ServerStatus)) client.Status {
-		s := client.ShardStatus{Cluster: "C1", Leader: &one}
+	servers := func(change func(*opsapi.ServerStatus)) opsapi.Status {
+		s := opsapi.ShardStatus{Cluster: "C1", Leader: &one}
 		for n := 1; n <= 3; n++ {
-			s.Servers = append(s.Servers, client.ServerStatus{Server: n, Up: true, Commit: 50_000, Applied: 50_000})
+			s.Servers = append(s.Servers, opsapi.ServerStatus{Server: n, Up: true, Commit: 50_000, Applied: 50_000})
 		}
 		change(&s.Servers[2])
-		return client.Status{Shards: []client.ShardStatus{s}}
+		return opsapi.Status{Shards: []opsapi.ShardStatus{s}}
 	}
 	for _, x := range []struct {
-		change  func(*client.ServerStatus)
+		change  func(*opsapi.ServerStatus)
 		may     bool
 		problem string
 	}{
-		{func(*client.ServerStatus) {}, true, "[]"},
-		{func(s *client.ServerStatus) { s.Up, s.Note = false, "connection refused" }, false, "[\"server 3 of C1: connection refused\"]"},
-		{func(s *client.ServerStatus) { s.Applied = 1000 }, false, "server 3 of C1 is 49000 entries behind"},
+		{func(*opsapi.ServerStatus) {}, true, "[]"},
+		{func(s *opsapi.ServerStatus) { s.Up, s.Note = false, "connection refused" }, false, "[\"server 3 of C1: connection refused\"]"},
+		{func(s *opsapi.ServerStatus) { s.Applied = 1000 }, false, "server 3 of C1 is 49000 entries behind"},
 	} {
 		_, text, _ := send(t, newAPI(withStatus{newBank(t), servers(x.change)}), request("GET", "/v1/status", ""))
 		if !strings.Contains(text, fmt.Sprintf(`"any_server_may_stop":%t`, x.may)) || !strings.Contains(text, x.problem) {
@@ -333,8 +334,8 @@ func TestAnyServerMayStopOnlyIfAllAreUpAndCaughtUp(t *testing.T) {
 // silentCluster is a bank in which one cluster does not report its load.
 type silentCluster struct{ Bank }
 
-func (silentCluster) Capacity(context.Context) (client.Capacity, error) {
-	return client.Capacity{Clusters: []client.ClusterCapacity{{Cluster: "C3"}}, Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C3 answers"}}, nil
+func (silentCluster) Capacity(context.Context) (opsapi.Capacity, error) {
+	return opsapi.Capacity{Clusters: []opsapi.ClusterCapacity{{Cluster: "C3"}}, Error: &client.Error{Code: client.CodeUnavailable, Message: "no server of C3 answers"}}, nil
 }
 
 func TestClusterListFailsIfAClusterIsDown(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // statusAnswer is the status of every server, preceded by a summary for operators.
@@ -14,13 +15,13 @@ type statusAnswer struct {
 	AnyMayStop bool                    `json:"any_server_may_stop" doc:"True if any single server can be stopped now without making an account unavailable."`
 	Problems   []string                `json:"problems" nullable:"false" doc:"Descriptions of current problems. Empty if the bank is healthy."`
 	Decimals   map[client.Currency]int `json:"decimals,omitempty" doc:"The number of decimal places of each currency that is not in ISO 4217, or that this bank counts differently. It can be 10 s old; to convert an amount, use GET /v1/currencies/{currency}."`
-	client.Status
+	opsapi.Status
 }
 
 // clustersAnswer is what an operator needs to choose a cluster for a split.
 type clustersAnswer struct {
 	Placement int                      `json:"placement_version"`
-	Clusters  []client.ClusterCapacity `json:"clusters" nullable:"false" doc:"The clusters, by number."`
+	Clusters  []opsapi.ClusterCapacity `json:"clusters" nullable:"false" doc:"The clusters, by number."`
 	Forecast  *client.Forecast         `json:"forecast,omitempty" doc:"Present if the query asks for it."`
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -17,7 +18,7 @@ const unlisted client.Account = 2600
 
 // testBank is a client of the real ledger, which notes the requests that can move or hold money.
 type testBank struct {
-	*client.Client
+	*opsclient.Client
 	served *sessiontest.Bank
 
 	ann, annUSD, bob client.Account // ann:eur, ann:usd and bob:eur

@@ -19,6 +19,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/tempbank"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/serverapi/errcode"
 )
 
@@ -109,14 +110,14 @@ func TestExamplesAreTrue(t *testing.T) {
 	}
 }
 
-func emptyBank(t *testing.T) *client.Client {
+func emptyBank(t *testing.T) *opsclient.Client {
 	servers, err := tempbank.Start(t.Context(), tempbank.Options{Clusters: 2, Empty: true, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = servers.Close() })
 	c, err := servers.Open(client.Options{Deadline: time.Minute})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
-	return c
+	return opsclient.Wrap(c)
 }
 
 // runExample runs a curl command, requires the status 200, and returns the response.

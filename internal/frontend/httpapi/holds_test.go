@@ -8,14 +8,15 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
 // clientOf opens another client of a served bank.
-func clientOf(t *testing.T, bank *sessiontest.Bank) *client.Client {
+func clientOf(t *testing.T, bank *sessiontest.Bank) *opsclient.Client {
 	t.Helper()
 	hook := clienthook.Hook{Topology: bank.Topology, HoldWait: time.Minute}
-	c, err := client.OpenWith(clienthook.With(t.Context(), hook), "", client.Options{})
+	c, err := opsclient.Open(clienthook.With(t.Context(), hook), "", client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 )
 
 // exhaust uses up a limiter's quota.
@@ -86,8 +87,8 @@ func TestRefusalsAreCountedByQuota(t *testing.T) {
 
 // TestTokenAtItsShareDoesNotStopOthers checks each quota that payments depend on.
 func TestTokenAtItsShareDoesNotStopOthers(t *testing.T) {
-	api := New(Options{Bank: newBank(t), Listen: loopback, Verify: func(token string) (client.Holder, error) {
-		return client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
+	api := New(Options{Bank: newBank(t), Listen: loopback, Verify: func(token string) (tokens.Holder, error) {
+		return tokens.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
 	for _, x := range []struct {
 		limiter            *limiter
@@ -112,9 +113,9 @@ func TestStreamEndsWhenItsTokenIsRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, sign, _ := newProtectedAPI(t, &feed{})
 		good, start := api.verify, time.Now()
-		api.verify = func(token string) (client.Holder, error) {
+		api.verify = func(token string) (tokens.Holder, error) {
 			if time.Since(start) > time.Minute {
-				return client.Holder{}, client.ErrUnauthorised
+				return tokens.Holder{}, client.ErrUnauthorised
 			}
 			return good(token)
 		}
@@ -219,8 +220,8 @@ func TestSmallBatchesRunTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := waitingBatches{wait: make(chan struct{})}
 		api := New(Options{Bank: b, Listen: loopback,
-			Verify: func(token string) (client.Holder, error) {
-				return client.Holder{Name: token, Rights: []string{"transfer"}}, nil
+			Verify: func(token string) (tokens.Holder, error) {
+				return tokens.Holder{Name: token, Rights: []string{"transfer"}}, nil
 			},
 			Throttled: func(quota string) func() {
 				return func() { t.Errorf("a batch was delayed or refused by the quota %s", quota) }
@@ -242,8 +243,8 @@ func TestSmallBatchesRunTogether(t *testing.T) {
 func TestBatchesOfOneTokenLeaveRoomForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := waitingBatches{wait: make(chan struct{})}
-		api := New(Options{Bank: b, Listen: loopback, Verify: func(token string) (client.Holder, error) {
-			return client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
+		api := New(Options{Bank: b, Listen: loopback, Verify: func(token string) (tokens.Holder, error) {
+			return tokens.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
 		}})
 		post := func(token string) *Problem {
 			_, _, p := send(t, api, request("POST", "/v1/batches", batchOfSize(fullRunningBytes/batchWeight), "Authorization: Bearer "+token))

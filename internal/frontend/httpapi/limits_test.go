@@ -22,6 +22,7 @@ import (
 	"raftbank/internal/frontend/files/worksheet"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // limitsPage returns a page of docs/reference without the commas in its numbers.
@@ -163,7 +164,7 @@ func (quiet) History(context.Context, client.Account, client.HistoryOptions) (cl
 	return client.History{}, nil
 }
 
-func (quiet) Status(context.Context) (client.Status, error) { return client.Status{}, nil }
+func (quiet) Status(context.Context) (opsapi.Status, error) { return opsapi.Status{}, nil }
 
 func (quiet) Decimals() map[client.Currency]int { return nil }
 

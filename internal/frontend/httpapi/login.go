@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/text/textenc"
 )
 
@@ -48,7 +48,7 @@ func cookieNameAt(path string) string {
 
 // consoleUser tells the console who is signed in.
 type consoleUser struct {
-	client.Holder
+	tokens.Holder
 	// Via names this client server's own token. The bank records it as the actor's "via" for every
 	// change that is made through this server.
 	Via string `json:"via,omitempty"`

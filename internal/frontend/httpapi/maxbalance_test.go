@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/client"
+	"raftbank/internal/client/tokens"
 )
 
 func TestMaxBalanceIsSetShownAndRemoved(t *testing.T) {
@@ -35,8 +35,8 @@ func TestMaxBalanceIsSetShownAndRemoved(t *testing.T) {
 
 func TestSupportReleasesAndFreezes(t *testing.T) {
 	c, _ := upgradedBank(t)
-	holder := client.Holder{Name: "staff", Until: time.Now().Add(time.Hour), Rights: []string{"read", "transfer", "accounts"}}
-	api := New(Options{Bank: c, Listen: loopback, Verify: func(string) (client.Holder, error) { return holder, nil }})
+	holder := tokens.Holder{Name: "staff", Until: time.Now().Add(time.Hour), Rights: []string{"read", "transfer", "accounts"}}
+	api := New(Options{Bank: c, Listen: loopback, Verify: func(string) (tokens.Holder, error) { return holder, nil }})
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR","credit_line":"5","max_balance":"7"}`, 200)
 	expect(t, api, `PUT /v1/holds/h {"from":"ann:eur","to":"@fees","amount":"5","expires_at":"2099-01-01T00:00:00Z"}`, 200)
 

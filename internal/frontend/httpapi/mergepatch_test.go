@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/opsclient"
 )
 
 func expectMerge(t *testing.T, api *API, patch string, status int, want string) {
@@ -53,7 +54,7 @@ func TestMergePatchKeepsOtherKeys(t *testing.T) {
 
 // overtaken is a bank in which another caller acts once, between a read of an account and its change.
 type overtaken struct {
-	*client.Client
+	*opsclient.Client
 	other func()
 }
 

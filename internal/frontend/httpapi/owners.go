@@ -7,6 +7,8 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/ownership"
+	"raftbank/internal/client/tokens"
 )
 
 // callerKey finds the bank.Caller in the context of a request that has been admitted.
@@ -19,7 +21,7 @@ func callerOf(ctx context.Context) bank.Caller {
 }
 
 // withCaller returns a request that has been admitted with a token, or without one by an open bank.
-func (a *API) withCaller(r *http.Request, h client.Holder) *http.Request {
+func (a *API) withCaller(r *http.Request, h tokens.Holder) *http.Request {
 	who := bank.Caller{Name: h.Name, Rights: h.Rights, Owner: h.Owner, PaysFrom: h.PaysFrom, UpTo: h.UpTo}
 	if a.verify == nil {
 		who = bank.Unrestricted()
@@ -27,7 +29,7 @@ func (a *API) withCaller(r *http.Request, h client.Holder) *http.Request {
 	ctx := context.WithValue(r.Context(), callerKey{}, who)
 	actor := h.Name
 	if h.Owner != "" {
-		actor = client.OwnerActor
+		actor = ownership.ActorName
 		ctx = clienthook.ReadingFor(ctx, h.Name) // all owners are one actor
 	}
 	if actor != "" {

@@ -9,14 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/serverapi/errcode"
 	"raftbank/lab/fixtures/clienttest"
 )
 
 // apiForOwner returns an API that treats every token as restricted to owner.
 func apiForOwner(b Bank, owner string) *API {
-	return New(Options{Bank: b, Listen: loopback, Verify: func(string) (client.Holder, error) {
-		return client.Holder{Name: "app", Rights: []string{"read", "transfer"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
+	return New(Options{Bank: b, Listen: loopback, Verify: func(string) (tokens.Holder, error) {
+		return tokens.Holder{Name: "app", Rights: []string{"read", "transfer"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
 	}})
 }
 

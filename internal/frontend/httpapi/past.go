@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/bank"
 )
@@ -27,13 +28,13 @@ type AtQuery struct {
 
 // pastAuditAnswer is the whole bank at a past time.
 type pastAuditAnswer struct {
-	OK        bool               `json:"ok" doc:"True if, in each currency, customers + bank + in_transit is zero."`
-	At        time.Time          `json:"at" doc:"The time, in UTC."`
-	Accounts  int64              `json:"accounts" doc:"How many customer accounts existed then."`
-	Totals    []client.PastTotal `json:"totals" nullable:"false" doc:"The totals of the whole bank, by currency."`
-	InTransit []inTransit        `json:"in_transit" nullable:"false" doc:"Transfers that only some of their clusters had posted. This happens only to those that were begun below format level 2."`
-	Shards    []client.PastShard `json:"shards" nullable:"false" doc:"The totals of each cluster."`
-	Error     *client.Error      `json:"error,omitempty" doc:"Present if ok is false."`
+	OK        bool            `json:"ok" doc:"True if, in each currency, customers + bank + in_transit is zero."`
+	At        time.Time       `json:"at" doc:"The time, in UTC."`
+	Accounts  int64           `json:"accounts" doc:"How many customer accounts existed then."`
+	Totals    []api.PastTotal `json:"totals" nullable:"false" doc:"The totals of the whole bank, by currency."`
+	InTransit []inTransit     `json:"in_transit" nullable:"false" doc:"Transfers that only some of their clusters had posted. This happens only to those that were begun below format level 2."`
+	Shards    []api.PastShard `json:"shards" nullable:"false" doc:"The totals of each cluster."`
+	Error     *client.Error   `json:"error,omitempty" doc:"Present if ok is false."`
 	bank.MissingNames
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/support/requestlog"
@@ -33,8 +34,8 @@ func newLoggedMarketplace(t *testing.T, log *requestlog.Log) marketplace {
 			t.Fatal(err)
 		}
 	}
-	m := marketplace{t, New(Options{Bank: clientOf(t, bank), Listen: loopback, Requests: log, Verify: func(token string) (client.Holder, error) {
-		h := client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}
+	m := marketplace{t, New(Options{Bank: clientOf(t, bank), Listen: loopback, Requests: log, Verify: func(token string) (tokens.Holder, error) {
+		h := tokens.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}
 		switch token {
 		case "clerk":
 		case "platform":

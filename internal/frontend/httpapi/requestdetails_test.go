@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/support/requestlog"
 )
 
@@ -96,11 +97,11 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 func TestSignInsAreLogged(t *testing.T) {
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
-	api := New(Options{Bank: newBank(t), Listen: loopback, Requests: log, Verify: func(token string) (client.Holder, error) {
+	api := New(Options{Bank: newBank(t), Listen: loopback, Requests: log, Verify: func(token string) (tokens.Holder, error) {
 		if token == "wrong" {
-			return client.Holder{}, &client.Error{Code: client.CodeUnauthorised}
+			return tokens.Holder{}, &client.Error{Code: client.CodeUnauthorised}
 		}
-		return client.Holder{Name: token, Rights: []string{"read"}}, nil
+		return tokens.Holder{Name: token, Rights: []string{"read"}}, nil
 	}})
 	for _, token := range []string{"", "shop", "sso:zoë", "wrong"} {
 		api.ServeHTTP(httptest.NewRecorder(), request("GET", "/console/login", "", "Authorization: Bearer "+token))

@@ -10,6 +10,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/support/requestlog"
 )
@@ -63,7 +64,7 @@ func (a *API) logRefusedToken(r *http.Request, p *Problem) {
 }
 
 // logSignIn logs the result of checking the token of a sign-in to the console.
-func (a *API) logSignIn(r *http.Request, holder client.Holder, err error) {
+func (a *API) logSignIn(r *http.Request, holder tokens.Holder, err error) {
 	switch {
 	case a.requests == nil:
 	case err == nil:
@@ -76,7 +77,7 @@ func (a *API) logSignIn(r *http.Request, holder client.Holder, err error) {
 // beginLog returns the writer and the request to continue with. It returns nil for a request that has
 // no line of its own. That includes callers without a valid token, who could otherwise push the lines
 // of others out of the log.
-func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Holder) (*loggedRequest, *http.Request) {
+func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder tokens.Holder) (*loggedRequest, *http.Request) {
 	// A user of single sign-on signs in at the proxy. This server sees only that the console starts.
 	if r.Pattern == "GET /console/login" && signedOn(holder) {
 		a.logSignIn(r, holder, nil)

@@ -17,17 +17,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/support/requestlog"
 )
 
 func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
-	verify := func(token string) (client.Holder, error) {
+	verify := func(token string) (tokens.Holder, error) {
 		if token != "shop" {
-			return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: "unknown token"}
+			return tokens.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: "unknown token"}
 		}
-		return client.Holder{Name: "shop", Rights: []string{"read", "transfer"}}, nil
+		return tokens.Holder{Name: "shop", Rights: []string{"read", "transfer"}}, nil
 	}
 	api := New(Options{Bank: newBank(t), Listen: &net.TCPAddr{IP: net.IPv4zero}, Verify: verify, Requests: log})
 	const payment = `"reference":"secret","parts":[{"from":"1","to":"2","amount":"5"}]}`
@@ -65,7 +66,7 @@ func TestLogHasDurationAndTraceID(t *testing.T) {
 		a := &API{requests: requestlog.New(&text, func(int, error) { t.Error("lines were lost") })}
 		for _, traceparent := range []string{exampleTraceparent, "00-secret"} {
 			r := request("PUT", "/v1/transfers/a", "", "traceparent: "+traceparent)
-			l, _ := a.beginLog(httptest.NewRecorder(), r, client.Holder{})
+			l, _ := a.beginLog(httptest.NewRecorder(), r, tokens.Holder{})
 			<-time.After(1500 * time.Millisecond)
 			l.WriteHeader(http.StatusOK)
 			l.end()
@@ -103,7 +104,7 @@ func BenchmarkRequestLog(b *testing.B) {
 	r.Pattern = "PUT /v1/transfers/{id}"
 	r.SetPathValue("id", "order-4711")
 	for b.Loop() {
-		l, _ := a.beginLog(w, r, client.Holder{Name: "shop"})
+		l, _ := a.beginLog(w, r, tokens.Holder{Name: "shop"})
 		l.WriteHeader(200)
 		l.end()
 	}

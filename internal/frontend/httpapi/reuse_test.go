@@ -79,8 +79,8 @@ func TestReusedIDs(t *testing.T) {
 				}
 				wg.Wait()
 			}
-			checkMovements(t, c, requests)
-			checkHolds(t, c, requests)
+			checkMovements(t, c.Client, requests)
+			checkHolds(t, c.Client, requests)
 		})
 	}
 }

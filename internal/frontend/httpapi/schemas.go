@@ -8,9 +8,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/serverapi/errcode"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 const schemaPrefix = "#/components/schemas/"
@@ -88,27 +90,27 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[client.JournalPayment]():  {"JournalPayment", "A committed payment with its postings."},
 	reflect.TypeFor[client.Posting]():         {"Posting", "One side of one part of a payment."},
 	reflect.TypeFor[client.Audit]():           {"Audit", "The totals of all accounts at one consistent point in time."},
-	reflect.TypeFor[client.ShardAudit]():      {"ClusterAudit", "One cluster's share of an audit."},
-	reflect.TypeFor[client.Total]():           {"CurrencyTotal", "The sum of all balances in one currency."},
+	reflect.TypeFor[api.ShardAudit]():         {"ClusterAudit", "One cluster's share of an audit."},
+	reflect.TypeFor[api.Total]():              {"CurrencyTotal", "The sum of all balances in one currency."},
 	reflect.TypeFor[pastAuditAnswer]():        {"PastAudit", "The totals of all accounts at a past time."},
-	reflect.TypeFor[client.PastShard]():       {"ClusterPastAudit", "One cluster's share of the audit of a past time."},
-	reflect.TypeFor[client.PastTotal]():       {"PastTotal", "The sum of all balances in one currency at a past time."},
+	reflect.TypeFor[api.PastShard]():          {"ClusterPastAudit", "One cluster's share of the audit of a past time."},
+	reflect.TypeFor[api.PastTotal]():          {"PastTotal", "The sum of all balances in one currency at a past time."},
 	reflect.TypeFor[inTransit]():              {"TransferInTransit", "A transfer that only some of its clusters had posted."},
 	reflect.TypeFor[closedAccount]():          {"ClosingBalance", "An account's balance at the time of an audit."},
 	reflect.TypeFor[closingAnswer]():          {"ClosingBalancePage", "A page of the closing balances of an audit."},
 	reflect.TypeFor[statusAnswer]():           {"BankStatus", "The state of all clusters and servers."},
-	reflect.TypeFor[client.ShardStatus]():     {"ClusterStatus", "The state of one cluster."},
-	reflect.TypeFor[client.ServerStatus]():    {"ServerStatus", "The state of one server."},
-	reflect.TypeFor[client.StorageStatus]():   {"StorageStatus", "Damage to one server's data, and the progress of its scrub."},
-	reflect.TypeFor[client.RowRange]():        {"RowRange", "Consecutive rows of a cluster's history."},
-	reflect.TypeFor[client.BrokenLink]():      {"BrokenLink", "One server cannot connect to another."},
-	reflect.TypeFor[client.InDoubtTransfer](): {"TransferInDoubt", "A transfer between clusters that is prepared and not finished."},
+	reflect.TypeFor[opsapi.ShardStatus]():     {"ClusterStatus", "The state of one cluster."},
+	reflect.TypeFor[opsapi.ServerStatus]():    {"ServerStatus", "The state of one server."},
+	reflect.TypeFor[opsapi.StorageStatus]():   {"StorageStatus", "Damage to one server's data, and the progress of its scrub."},
+	reflect.TypeFor[opsapi.RowRange]():        {"RowRange", "Consecutive rows of a cluster's history."},
+	reflect.TypeFor[opsapi.BrokenLink]():      {"BrokenLink", "One server cannot connect to another."},
+	reflect.TypeFor[opsapi.InDoubtTransfer](): {"TransferInDoubt", "A transfer between clusters that is prepared and not finished."},
 	reflect.TypeFor[clustersAnswer]():         {"ClusterList", "The load and size of all clusters."},
-	reflect.TypeFor[client.ClusterCapacity](): {"ClusterCapacity", "The load and size of one cluster."},
+	reflect.TypeFor[opsapi.ClusterCapacity](): {"ClusterCapacity", "The load and size of one cluster."},
 	reflect.TypeFor[client.Forecast]():        {"Forecast", "What a split would give, assuming payments in batches and new machines for the new cluster."},
-	reflect.TypeFor[client.SplitForecast]():   {"SplitForecast", "The whole bank after a split."},
-	reflect.TypeFor[client.SplitStatus]():     {"SplitStatus", "A split that is under way: a new cluster takes over half of a cluster's accounts."},
-	reflect.TypeFor[client.LearnerStatus]():   {"LearnerStatus", "The progress of a new cluster's server, which copies the data of the cluster that is split."},
+	reflect.TypeFor[api.SplitForecast]():      {"SplitForecast", "The whole bank after a split."},
+	reflect.TypeFor[opsapi.SplitStatus]():     {"SplitStatus", "A split that is under way: a new cluster takes over half of a cluster's accounts."},
+	reflect.TypeFor[api.LearnerStatus]():      {"LearnerStatus", "The progress of a new cluster's server, which copies the data of the cluster that is split."},
 	reflect.TypeFor[client.Error]():           {"BankError", "Why a status is incomplete, or why an audit has failed."},
 	reflect.TypeFor[Problem]():                {"Problem", "An error (RFC 9457)."},
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 )
 
 // idToken returns a token whose signature tells signOnAPI which result to return for it.
@@ -21,22 +22,22 @@ func idToken(kind string) string {
 
 func signOnAPI(b Bank) *API {
 	refused := &client.Error{Code: client.CodeUnauthorised, Message: "refused"}
-	bank := func(token string) (client.Holder, error) {
+	bank := func(token string) (tokens.Holder, error) {
 		if token != "shop" {
-			return client.Holder{}, refused
+			return tokens.Holder{}, refused
 		}
-		return client.Holder{Name: "shop", Rights: []string{"read"}}, nil
+		return tokens.Holder{Name: "shop", Rights: []string{"read"}}, nil
 	}
-	provider := func(token string) (client.Holder, error) {
+	provider := func(token string) (tokens.Holder, error) {
 		switch token {
 		case idToken("reader"):
-			return client.Holder{Name: "sso:ana", Rights: []string{"read"}, Until: time.Now().Add(time.Minute)}, nil
+			return tokens.Holder{Name: "sso:ana", Rights: []string{"read"}, Until: time.Now().Add(time.Minute)}, nil
 		case idToken("guest"):
-			return client.Holder{Name: "sso:ben"}, nil
+			return tokens.Holder{Name: "sso:ben"}, nil
 		case idToken("expired"):
-			return client.Holder{}, refused
+			return tokens.Holder{}, refused
 		}
-		return client.Holder{}, &client.Error{Code: client.CodeUnavailable, Message: "outage"}
+		return tokens.Holder{}, &client.Error{Code: client.CodeUnavailable, Message: "outage"}
 	}
 	describe := func(token string) string { return "Groups of " + strings.TrimPrefix(token, idToken("")) }
 	return New(Options{Bank: b, Verify: bank, SignOn: &SignOn{Verify: provider, DescribeGroups: describe, SignOutURL: "/out"}})

@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/tokens"
 )
 
 var eventSourceHeaders = []string{"Accept: text/event-stream", "Cache-Control: no-cache"}
@@ -39,7 +40,7 @@ func TestEventSourceIsToldToRetry(t *testing.T) {
 		"requests": {429, func(a *API) { exhaust(a.limits.requests) }},
 		"clusters": {503, func(a *API) { a.payments = bank.New(&feed{err: errOutage}, nil) }},
 		"shutdown": {503, func(a *API) { a.payments = bank.New(&feed{err: client.ErrClosed}, nil) }},
-		"tokens":   {503, func(a *API) { a.verify = func(string) (client.Holder, error) { return client.Holder{}, errOutage } }},
+		"tokens":   {503, func(a *API) { a.verify = func(string) (tokens.Holder, error) { return tokens.Holder{}, errOutage } }},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			api := newAPI(&feed{})

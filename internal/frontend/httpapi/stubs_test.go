@@ -5,8 +5,10 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 var errOutage = &client.Error{Code: client.CodeUnavailable, Message: "no leader\nin C1"}
@@ -25,11 +27,14 @@ func (outage) GetTransfer(context.Context, client.ID) (client.TransferRecord, er
 	return client.TransferRecord{}, errOutage
 }
 
-// cannotRefuse is a bank that cannot confirm that an id is used up: Refuse has an unknown outcome.
+// cannotRefuse is a bank that cannot confirm that an id is used up.
 type cannotRefuse struct{ Bank }
 
-func (cannotRefuse) Refuse(_ context.Context, id client.ID, _ client.Reason) (client.Result, error) {
-	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Unknown}, client.ErrUnknownOutcome
+func (cannotRefuse) RefuseMissing(_ context.Context, _ client.ID, cause error) error {
+	if errors.Is(cause, client.ErrRefused) {
+		return client.ErrUnknownOutcome
+	}
+	return cause
 }
 
 // stuckTransfer is a bank that reports one transfer as an outage has left it.
@@ -49,10 +54,10 @@ func (b stuckTransfer) GetTransfer(ctx context.Context, id client.ID) (client.Tr
 // withStatus is a bank whose servers are in a given condition.
 type withStatus struct {
 	Bank
-	status client.Status
+	status opsapi.Status
 }
 
-func (b withStatus) Status(context.Context) (client.Status, error) { return b.status, nil }
+func (b withStatus) Status(context.Context) (opsapi.Status, error) { return b.status, nil }
 
 // feed is a bank that returns given pages of events.
 type feed struct {

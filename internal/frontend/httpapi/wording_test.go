@@ -11,6 +11,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/sessiontest"
 )
 
@@ -42,7 +44,7 @@ func TestRefusalWording(t *testing.T) {
 
 // patientBank ignores the deadlines of look-ups, so that a slow machine gets the same answers.
 type patientBank struct {
-	*client.Client
+	*opsclient.Client
 	lookUps *atomic.Int64
 }
 
@@ -97,7 +99,7 @@ func TestRefusalNamesTheRetryThatHasPaid(t *testing.T) {
 }
 
 func TestLeaderlessClusterAffectsNamedAccounts(t *testing.T) {
-	status := client.Status{Shards: []client.ShardStatus{{Cluster: "C2", First: "1001", Last: "2000"}}}
+	status := opsapi.Status{Shards: []opsapi.ShardStatus{{Cluster: "C2", First: "1001", Last: "2000"}}}
 	const want = "C2 has no leader: its named accounts and accounts 1001 to 2000 cannot be used"
 	if _, text, _ := send(t, newAPI(withStatus{newBank(t), status}), request("GET", "/v1/status", "")); !strings.Contains(text, want) {
 		t.Errorf("got %s, want %q", text, want)

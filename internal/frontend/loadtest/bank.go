@@ -14,6 +14,8 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // Bank is a running raftbank as a Target.
@@ -23,7 +25,7 @@ type Bank struct {
 	token    string
 	deadline time.Duration
 	o        Options
-	control  *client.Client                  // for status queries and checks; it carries no load
+	control  *opsclient.Client               // for status queries and checks; it carries no load
 	latest   *atomic.Pointer[shard.Topology] // what control has learned from the servers
 	id       *atomic.Pointer[txn.BankID]     // likewise
 	misses   *atomic.Uint64                  // names that the load's clients did not find in their caches
@@ -52,7 +54,7 @@ func OpenBank(t *shard.Topology, token string, o Options, deadline time.Duration
 	if err != nil {
 		return nil, err
 	}
-	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, o: o, control: control, latest: hook.Latest, id: hook.Bank, misses: new(atomic.Uint64)}, nil
+	return &Bank{topology: t, clusters: t.Clusters, token: token, deadline: deadline, o: o, control: opsclient.Wrap(control), latest: hook.Latest, id: hook.Bank, misses: new(atomic.Uint64)}, nil
 }
 
 // With returns the same bank as a target for another load, which must have the same customers. The
@@ -191,7 +193,7 @@ func SumUsage(all []map[string]uint64) map[string]uint64 {
 }
 
 // Check asks whether money was conserved and replicas agree.
-func (b *Bank) Check(ctx context.Context) (client.Check, error) {
+func (b *Bank) Check(ctx context.Context) (opsapi.Check, error) {
 	return b.control.CheckConservation(ctx)
 }
 

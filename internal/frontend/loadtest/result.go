@@ -8,9 +8,9 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/buildinfo"
 )
 
@@ -151,7 +151,7 @@ func (m *Measured) timeline(out *report.Bench) {
 }
 
 // Checked puts the verdict of a conservation check into a result.
-func Checked(out *report.Bench, c client.Check) {
+func Checked(out *report.Bench, c opsapi.Check) {
 	out.ConservationOK, out.CheckNote = c.OK, c.Note
 	ok, known := true, len(c.Shards) > 0
 	for i := range c.Shards {

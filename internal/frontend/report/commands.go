@@ -5,6 +5,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/proof"
 )
 
@@ -191,7 +192,7 @@ type Abandoned struct {
 // Replaced describes a replaced machine whose servers have all rejoined their clusters.
 type Replaced struct {
 	Host    string                `json:"host"`
-	Servers []client.ReplaceReply `json:"servers"`
+	Servers []opsapi.ReplaceReply `json:"servers"`
 }
 
 // Token describes an access token. Only the command that creates it prints the token itself.
@@ -237,7 +238,7 @@ type Account struct {
 
 // AccountRefusal is what a command on an account prints if it fails.
 type AccountRefusal struct {
-	client.Balance
+	opsapi.Balance
 	Reason client.Reason `json:"reason,omitempty"` // if the bank has refused it
 }
 
@@ -315,7 +316,7 @@ type BalanceThen struct {
 
 // Backup is a backup that was taken.
 type Backup struct {
-	client.Backup
+	opsapi.Backup
 	ElapsedMs int64         `json:"elapsed_ms"`
 	Error     *client.Error `json:"error,omitempty"`
 }

@@ -1,10 +1,13 @@
 package report
 
-import "raftbank/client"
+import (
+	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
+)
 
 // Clusters is the result of grow without arguments.
 type Clusters struct {
-	client.Capacity
+	opsapi.Capacity
 	Forecast client.Forecast `json:"forecast"`
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/network/keys"
 )
 
@@ -32,7 +33,7 @@ func ExpiryWarning(token string, now time.Time) string {
 type OwnToken struct {
 	Credential *client.Credential
 	Latest     func() (string, error) // returns the token that should be in use; nil: it cannot change
-	Verify     func(token string) (client.Holder, error)
+	Verify     func(token string) (tokens.Holder, error)
 	Key        *PortKey // may be nil
 	Log        io.Writer
 
@@ -61,10 +62,10 @@ func (o *OwnToken) Ready() error {
 
 // VerifyCaller checks a caller's token. While the client server's own token is refused, it cannot
 // serve any caller, and says so.
-func (o *OwnToken) VerifyCaller(token string) (client.Holder, error) {
+func (o *OwnToken) VerifyCaller(token string) (tokens.Holder, error) {
 	holder, err := o.Verify(token)
 	if refused := o.Ready(); refused != nil {
-		return client.Holder{}, refused
+		return tokens.Holder{}, refused
 	}
 	return holder, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/network/keys"
 )
@@ -26,12 +27,12 @@ func TestOwnTokenWarnsAndRenews(t *testing.T) {
 	var log bytes.Buffer
 	var file string
 	own := &OwnToken{Credential: credential, Log: &log, Latest: func() (string, error) { return file, nil },
-		Verify: func(token string) (client.Holder, error) {
+		Verify: func(token string) (tokens.Holder, error) {
 			k, err := authority.Check(token, start)
 			if err != nil {
-				return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
+				return tokens.Holder{}, &client.Error{Code: client.CodeUnauthorised, Message: err.Error()}
 			}
-			return client.Holder{Name: k.Name, Owner: k.Owner}, nil
+			return tokens.Holder{Name: k.Name, Owner: k.Owner}, nil
 		}}
 	for i, step := range []struct {
 		day               time.Duration

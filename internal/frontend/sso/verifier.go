@@ -12,6 +12,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 )
 
 const (
@@ -40,27 +41,27 @@ func New(o Options) *Verifier {
 // Verify returns the user of an ID token, who has no rights unless a configured group matches.
 // Errors: client.ErrUnauthorised with the reason, or client.ErrUnavailable if the provider's keys
 // are needed and cannot be fetched.
-func (v *Verifier) Verify(token string) (client.Holder, error) {
+func (v *Verifier) Verify(token string) (tokens.Holder, error) {
 	holder, err := v.verify(token)
 	if errors.Is(err, errNoKeys) {
-		return client.Holder{}, &client.Error{Code: client.CodeUnavailable, Phase: "token", Retryable: true, Message: err.Error()}
+		return tokens.Holder{}, &client.Error{Code: client.CodeUnavailable, Phase: "token", Retryable: true, Message: err.Error()}
 	}
 	if err != nil {
-		return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Phase: "token", Message: "the ID token is refused: " + err.Error()}
+		return tokens.Holder{}, &client.Error{Code: client.CodeUnauthorised, Phase: "token", Message: "the ID token is refused: " + err.Error()}
 	}
 	return holder, nil
 }
 
-func (v *Verifier) verify(token string) (client.Holder, error) {
+func (v *Verifier) verify(token string) (tokens.Holder, error) {
 	claims, expiry, err := v.claimsOf(token)
 	if err != nil {
-		return client.Holder{}, err
+		return tokens.Holder{}, err
 	}
 	name, err := v.nameOf(claims)
 	if err != nil {
-		return client.Holder{}, err
+		return tokens.Holder{}, err
 	}
-	return client.Holder{Name: name, Rights: v.rightsOf(claims).Names(), Until: expiry}, nil
+	return tokens.Holder{Name: name, Rights: v.rightsOf(claims).Names(), Until: expiry}, nil
 }
 
 // claimsOf returns the claims of a token that is valid and was issued for this bank.

@@ -52,7 +52,7 @@ type Token struct {
 	From   time.Time `json:"from"`            // start of validity, in whole seconds
 	Until  time.Time `json:"until"`           // end of validity, at most MaxAge later
 	Owner  string    `json:"owner,omitempty"` // if set, restricts the token to this owner's accounts
-	// PaysFrom and UpTo are as in client.Holder.
+	// PaysFrom and UpTo are as in tokens.Holder.
 	PaysFrom string `json:"pays_from,omitempty"`
 	UpTo     string `json:"up_to,omitempty"`
 

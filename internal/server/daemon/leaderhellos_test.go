@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/network/transport"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/storage/datadir"
 	"raftbank/lab/fixtures/memnet"
 )
@@ -156,7 +157,7 @@ func TestSurveyHasTheRevocationsFromBeforeItsRead(t *testing.T) {
 		b.survey.dial = func(ctx context.Context, addr string, h wire.Hello) (*transport.Conn, wire.HelloReply, error) {
 			c, hello, err := dial(ctx, addr, h)
 			if memnet.Node(hello.Server) == leader && !revoked.Swap(true) {
-				assert.NoError(t, b.operator.RevokeToken(ctx, claims.ID, claims.Until))
+				assert.NoError(t, opsclient.Wrap(b.operator).RevokeToken(ctx, claims.ID, claims.Until))
 			}
 			return c, hello, err
 		}

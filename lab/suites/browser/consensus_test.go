@@ -11,7 +11,8 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
-	"raftbank/client"
+	"raftbank/api"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -240,29 +241,29 @@ func (p *page) transfer(text, failure string) {
 }
 
 // hasEntry waits until a server's log shows the entry that wrote a row.
-func (p *page) hasEntry(server int, row client.Entry, description string) {
+func (p *page) hasEntry(server int, row api.Entry, description string) {
 	p.t.Helper()
 	p.until("Boolean(document.querySelector(%s))", fmt.Sprintf(`[data-server="%d"] [title="Entry %d of term %d: %s"]`, server, row.Index, row.Term, description))
 }
 
-func (b *bank) leader(p *page, cluster int) client.ServerStatus {
-	return *send[client.Status](p.t, b, "GET /v1/status", "").Cluster(cluster).LeadingServer()
+func (b *bank) leader(p *page, cluster int) opsapi.ServerStatus {
+	return *send[opsapi.Status](p.t, b, "GET /v1/status", "").Cluster(cluster).LeadingServer()
 }
 
 // rows returns the rows of a server's history that concern an account.
-func (b *bank) rows(p *page, server int, account string) []client.Entry {
+func (b *bank) rows(p *page, server int, account string) []api.Entry {
 	o, err := process.Command(b.program, "", bound, "datastore", "--config", b.config, "--server", fmt.Sprint(server), "-o", "json")
 	must(p.t, err)
-	var stored client.Datastore
+	var stored opsapi.Datastore
 	must(p.t, json.Unmarshal([]byte(o.Out), &stored))
-	return slices.DeleteFunc(stored.Servers[0].Entries, func(e client.Entry) bool { return e.From != account })
+	return slices.DeleteFunc(stored.Servers[0].Entries, func(e api.Entry) bool { return e.From != account })
 }
 
 // row waits for a server's row of a kind that debits an account.
-func (b *bank) row(p *page, server int, account, kind string) (row client.Entry) {
+func (b *bank) row(p *page, server int, account, kind string) (row api.Entry) {
 	_, err := process.Await(bound, "the server has a row of the kind "+kind, func() (bool, string) {
 		rows := b.rows(p, server, account)
-		i := slices.IndexFunc(rows, func(e client.Entry) bool { return e.Kind == kind })
+		i := slices.IndexFunc(rows, func(e api.Entry) bool { return e.Kind == kind })
 		if i >= 0 {
 			row = rows[i]
 		}

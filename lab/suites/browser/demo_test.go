@@ -13,7 +13,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -42,7 +42,7 @@ func testMarket(p *page, b *bank) {
 // testFaults presses the fault buttons, which are visible without opening anything.
 func testFaults(p *page, b *bank) {
 	serves := func() bool {
-		server := send[client.Status](p.t, b, "GET /v1/status", "").Shards[1].Servers[1]
+		server := send[opsapi.Status](p.t, b, "GET /v1/status", "").Shards[1].Servers[1]
 		return server.Up && server.Note == ""
 	}
 	for _, c := range []struct{ fault, state, absence, repair string }{
@@ -70,7 +70,7 @@ func testFaults(p *page, b *bank) {
 func testGrow(p *page, b *bank) {
 	p.press("Grow")
 	p.shows("split from C1", "Server 12", "All is well: 12 of 12 servers", "counted the money on 4 clusters", "none lost, none added")
-	s := send[client.Status](p.t, b, "GET /v1/status", "")
+	s := send[opsapi.Status](p.t, b, "GET /v1/status", "")
 	if s.Placement != 2 || s.Cluster(4).Parent != 1 || s.Cluster(4).First != "501" || s.Split != nil {
 		p.t.Errorf("the status after the split: %+v", s)
 	}

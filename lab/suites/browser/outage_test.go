@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -44,6 +44,6 @@ func TestAccountWithATransferInDoubt(t *testing.T) {
 // prepareOnly leaves a transfer in doubt on a cluster. Its other cluster must be down.
 func prepareOnly(t *testing.T, b *bank, cluster int, from, to shard.Account, amount uint64) {
 	t.Helper()
-	leader := send[client.Status](t, b, "GET /v1/status", "").Cluster(cluster).LeadingServer()
+	leader := send[opsapi.Status](t, b, "GET /v1/status", "").Cluster(cluster).LeadingServer()
 	must(t, process.PrepareOnly(t.Context(), leader.Addr, from, to, amount))
 }

@@ -19,6 +19,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
+	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/process"
 	"raftbank/lab/recorder"
 )
@@ -42,7 +45,7 @@ func (r *run) takeBackups(everybody []*customer) {
 			b.since[c] = len(c.done)
 			c.mu.Unlock()
 		}
-		v, err := r.bank.Client.Backup(r.ctx, r.backupDir(), client.BackupOptions{})
+		v, err := opsclient.Wrap(r.bank.Client).BackupTo(r.ctx, backup.Plain(backup.Dir(r.backupDir())), opsapi.BackupOptions{})
 		var e *client.Error
 		switch {
 		case err == nil:
@@ -125,7 +128,7 @@ func (r *run) book(c *client.Client) map[purse]string {
 		if err != nil || v.OK == nil || !*v.OK {
 			return false, fmt.Sprintf("%+v, %v", v, err)
 		}
-		err = c.Closing(context.Background(), v.Epoch, func(accounts []client.AccountInfo) error {
+		err = opsclient.Wrap(c).Closing(context.Background(), v.Epoch, func(accounts []client.AccountInfo) error {
 			for i := range accounts {
 				balances[purse{accounts[i].Number(), accounts[i].Currency}] = accounts[i].Balance
 			}

@@ -21,6 +21,8 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 	"raftbank/lab/linear"
 	"raftbank/lab/planted"
@@ -261,12 +263,12 @@ func (r *run) compare(before map[int]map[string]uint64) {
 
 // conserved: the check is exact: the total, and equal hashes of all nine replicas.
 func (r *run) conserved() {
-	v, err := r.bank.Client.CheckConservation(context.Background())
+	v, err := opsclient.Wrap(r.bank.Client).CheckConservation(context.Background())
 	if err != nil || v.OK == nil || !*v.OK || v.Total != r.bank.Topology.Total().String() || v.InFlight != 0 {
 		r.fail("conservation: %+v, %v", v, err)
 	}
 	for _, s := range v.Shards {
-		if s.HashesOK == nil || !*s.HashesOK || slices.ContainsFunc(s.Servers, func(s client.ServerCheck) bool { return !s.Up || s.Negative != 0 }) {
+		if s.HashesOK == nil || !*s.HashesOK || slices.ContainsFunc(s.Servers, func(s opsapi.ServerCheck) bool { return !s.Up || s.Negative != 0 }) {
 			r.fail("the servers of %s differ: %+v", s.Cluster, s)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -132,7 +133,7 @@ func (b *growingBank) checkTotals() {
 	if err != nil || audit.OK == nil || !*audit.OK || audit.Total != want || len(audit.Shards) != len(b.Topology.Clusters) {
 		b.t.Fatalf("audit: %+v, %v; want the total %s", audit, err, want)
 	}
-	check, err := b.Client.CheckConservation(context.Background())
+	check, err := opsclient.Wrap(b.Client).CheckConservation(context.Background())
 	if err != nil || check.OK == nil || !*check.OK || check.Total != want {
 		b.t.Fatalf("conservation: %+v, %v", check, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -288,7 +289,7 @@ func (b *growingBank) split() {
 	if got := b.Status().Shards; len(got) != len(b.Topology.Clusters) {
 		b.t.Fatalf("the bank has %d clusters, want %d", len(got), len(b.Topology.Clusters))
 	}
-	if slices.ContainsFunc(b.Status().Cluster(int(s.Child)).Servers, func(s client.ServerStatus) bool { return s.Counters["snapshot_parts_taken"] > 0 }) {
+	if slices.ContainsFunc(b.Status().Cluster(int(s.Child)).Servers, func(s opsapi.ServerStatus) bool { return s.Counters["snapshot_parts_taken"] > 0 }) {
 		b.counts["splits in which a checkpoint was fetched"]++
 	}
 	b.awaitPayments()

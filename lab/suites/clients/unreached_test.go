@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/clientserver"
+	"raftbank/internal/opsclient"
 )
 
 // TestSDKLeavesAClientServerThatLacksACluster pays within C1 through a load balancer. The first
@@ -54,7 +55,7 @@ func (b bank) clientServerWithout(t *testing.T, cluster shard.ID) string {
 	options := clientserver.Options{Topology: b.Topology, Token: b.token, Host: "127.0.0.1", Log: io.Discard}
 	options.Connect = func(hook clienthook.Hook, o client.Options) (clientserver.Bank, error) {
 		hook.Connect = dial
-		return client.OpenWith(clienthook.With(context.Background(), hook), "", o)
+		return opsclient.Open(clienthook.With(context.Background(), hook), "", o)
 	}
 	listener, err := options.Listen()
 	require.NoError(t, err)

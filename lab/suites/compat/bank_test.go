@@ -23,6 +23,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/config"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
@@ -323,7 +324,7 @@ func (b *bank) statusInProcess() (s status) {
 	c, err := client.Open(clienthook.Topology(topology), "")
 	must(b.t, err)
 	defer c.Close()
-	answer, _ := c.Status(b.t.Context()) // no answer is an empty status
+	answer, _ := opsclient.Wrap(c).Status(b.t.Context()) // no answer is an empty status
 	text, err := json.Marshal(answer)
 	must(b.t, err)
 	must(b.t, json.Unmarshal(text, &s))

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // TestBackupsContinue has the last release and this program take turns to back up into one directory,
@@ -15,7 +15,7 @@ func TestBackupsContinue(t *testing.T) {
 	old := lastRelease(t).build(t)
 	b := newBank(t, old)
 	b.do("start")
-	var taken []client.Backup
+	var taken []opsapi.Backup
 	var rows uint64
 	for i, program := range []string{old.client, current.client, old.client, current.client} {
 		if i == 2 {
@@ -23,7 +23,7 @@ func TestBackupsContinue(t *testing.T) {
 			b.programs = current
 			b.do("start")
 		}
-		var next client.Backup
+		var next opsapi.Backup
 		b.client = program
 		b.ask(new(any), "transfer", "1", "11", "5", "--reference", fmt.Sprint("payment ", i))
 		args := []string{"backup", "backups"}

@@ -11,7 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
+	"raftbank/internal/client/ownership"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // routes lists the routes of the OpenAPI document, such as "GET /v1/holds/{id}".
@@ -28,12 +32,12 @@ func (o *office) routes() (routes []string) {
 }
 
 // rows returns the rows of all clusters, by cluster and position.
-func (o *office) rows() map[string]client.Entry {
+func (o *office) rows() map[string]api.Entry {
 	_, err := o.Settled()
 	o.must(err)
-	all, err := o.Client.Datastore(o.t.Context(), 0, client.DatastoreQuery{Limit: 1000})
+	all, err := opsclient.Wrap(o.Client).Datastore(o.t.Context(), 0, opsapi.DatastoreQuery{Limit: 1000})
 	o.must(err)
-	rows := map[string]client.Entry{}
+	rows := map[string]api.Entry{}
 	for _, s := range all.Servers {
 		for _, e := range s.Entries {
 			rows[fmt.Sprint(s.Cluster, " row ", e.Row)] = e
@@ -130,7 +134,7 @@ func (o *office) readAsStaffAndAsOwner() {
 	owners := make([]clerk, 2)
 	for i, name := range []string{"mia", "shop"} {
 		created := o.want(0, "token create app -q --rights transfer --owner "+name+" --key-file "+o.keyFile)
-		owners[i] = clerk{client.Actor{By: client.OwnerActor, Via: o.staff[0].Via}, strings.TrimSpace(created.Out), o.staff[0].url}
+		owners[i] = clerk{client.Actor{By: ownership.ActorName, Via: o.staff[0].Via}, strings.TrimSpace(created.Out), o.staff[0].url}
 	}
 	for _, path := range paths {
 		if _, body := o.send(o.staff[0], "GET /v1/"+path, ""); !strings.Contains(body, "staff-") || !strings.Contains(body, "web-") {

@@ -15,6 +15,8 @@ import (
 	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -32,8 +34,8 @@ func TestAServerMovesWithoutRestarts(t *testing.T) {
 	program, err := client.Open(t.Context(), b.Topology.Addresses()[1])
 	b.must(err)
 	defer program.Close()
-	programStatus := func() client.Status {
-		s, err := program.Status(context.Background())
+	programStatus := func() opsapi.Status {
+		s, err := opsclient.Wrap(program).Status(context.Background())
 		b.must(err)
 		return s
 	}

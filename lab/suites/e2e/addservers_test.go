@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
@@ -93,7 +94,7 @@ func (b *enlargedBank) pay() {
 }
 
 func (b *enlargedBank) backup() {
-	v := decode[client.Backup](b.t, b.run(0, "backup "+b.backups+" -o json"))
+	v := decode[opsapi.Backup](b.t, b.run(0, "backup "+b.backups+" -o json"))
 	if len(b.points) > 0 && v.New >= v.Rows {
 		b.t.Errorf("the backup does not continue the earlier ones: %+v", v)
 	}

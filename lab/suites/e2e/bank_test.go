@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -111,7 +111,7 @@ func (b *bank) conserved() {
 	b.t.Helper()
 	_, err := b.Settled()
 	b.must(err)
-	if v := decode[client.Check](b.t, b.want(0, "check conservation -o json")); v.OK == nil || !*v.OK || v.Total != "30000" {
+	if v := decode[opsapi.Check](b.t, b.want(0, "check conservation -o json")); v.OK == nil || !*v.OK || v.Total != "30000" {
 		b.t.Fatalf("%+v", v)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -42,7 +43,7 @@ func TestBitFlipsUnderLoad(t *testing.T) {
 	plain, packed := b.flipWhilePaying(*flipBits)
 	for range 2 { // the second pass begins after the last flip
 		sinceMs := map[int]int64{} // by each server's uptime
-		b.untilAll("a pass has ended, and no damage is left", func(s *client.ServerStatus) bool {
+		b.untilAll("a pass has ended, and no damage is left", func(s *opsapi.ServerStatus) bool {
 			sinceMs[s.Server] = cmp.Or(sinceMs[s.Server], s.UptimeMs)
 			endedMs := s.UptimeMs - s.Storage.ScrubAgeMs
 			return s.Storage.Scrubbed && endedMs > sinceMs[s.Server]+100 && s.Storage.HistoryDamage == ""
@@ -62,14 +63,14 @@ func TestBitFlipsUnderLoad(t *testing.T) {
 	if plain == 0 || packed == 0 || repaired == 0 {
 		t.Error("the test must damage both kinds of file, and see repairs")
 	}
-	for _, s := range decode[client.StorageCheck](t, b.want(0, "check storage -o json")).Servers {
-		if s.Result != client.StorageIntact {
+	for _, s := range decode[opsapi.StorageCheck](t, b.want(0, "check storage -o json")).Servers {
+		if s.Result != opsapi.StorageIntact {
 			t.Errorf("the scrub had left damage: %+v", s)
 		}
 	}
 	b.backupVerifies()
 	b.want(0, "check conservation")
-	if v := decode[client.IDCheck](t, b.want(0, "check ids -o json")); v.Payments != uint64(b.paid+fresh.paid) {
+	if v := decode[opsapi.IDCheck](t, b.want(0, "check ids -o json")); v.Payments != uint64(b.paid+fresh.paid) {
 		t.Errorf("the bank has %d payments, want %d", v.Payments, b.paid+fresh.paid)
 	}
 }

@@ -18,12 +18,13 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/transport"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/process"
 )
 
 // holder is a token and a Go client that uses it.
 type holder struct {
-	*client.Client
+	*opsclient.Client
 	token string
 }
 
@@ -65,7 +66,7 @@ func (b *rightsBank) holder(rights string) holder {
 	c, err := client.OpenWith(clienthook.Topology(b.Topology), "", client.Options{Token: token})
 	b.must(err)
 	b.t.Cleanup(func() { _ = c.Close() })
-	return holder{c, token}
+	return holder{opsclient.Wrap(c), token}
 }
 
 // pay commits a payment with the right transfer, and returns it with its id.
@@ -160,7 +161,7 @@ func (b *rightsBank) throughTheClient() {
 			unauthorised("a backdated refund")(h.Reverse(ctx, client.Refund{Payment: sale.ID, EffectiveDate: b.yesterday}))
 			unauthorised("a refund that overdraws")(h.Reverse(ctx, client.Refund{Payment: sale.ID, Overdraw: true}))
 			unauthorised("opening an account")(h.Books().OpenAccount(ctx, "@mine", client.Revenue))
-			unauthorised("setting a type")(h.Books().SetType(ctx, "@bank", client.Revenue))
+			unauthorised("setting a type")(h.Books().ChangeAccount(ctx, "@bank", client.CompanySettings{Type: client.Revenue}))
 			unauthorised("closing")(h.Books().Close(ctx, b.yesterday))
 			unauthorised("reopening")(h.Books().Reopen(ctx, b.closed))
 		}

@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -32,7 +33,7 @@ func TestCommands(t *testing.T) {
 		}
 	}
 	for account, want := range map[string]string{"3": "6", "1003": "14", "2003": "10"} {
-		if v := decode[client.Balance](t, b.want(0, "balance "+account+" -o json")); v.Balance != want || !v.Strong || len(v.Replicas) != 3 {
+		if v := decode[opsapi.Balance](t, b.want(0, "balance "+account+" -o json")); v.Balance != want || !v.Strong || len(v.Replicas) != 3 {
 			t.Errorf("want %s: %+v", want, v)
 		}
 	}

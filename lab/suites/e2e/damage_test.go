@@ -16,6 +16,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
@@ -78,7 +79,7 @@ func (b *agedBank) pay(n int) {
 }
 
 // untilAll waits until every server that runs meets a condition.
-func (b *agedBank) untilAll(what string, meets func(*client.ServerStatus) bool) {
+func (b *agedBank) untilAll(what string, meets func(*opsapi.ServerStatus) bool) {
 	b.t.Helper()
 	b.until(what, func() (bool, string) {
 		servers := b.Status().Cluster(1).Servers
@@ -94,7 +95,7 @@ func (b *agedBank) untilAll(what string, meets func(*client.ServerStatus) bool) 
 // age makes payments and waits until the full history files are packed.
 func (b *agedBank) age(payments int) {
 	b.pay(payments)
-	b.untilAll("the history is packed", func(s *client.ServerStatus) bool {
+	b.untilAll("the history is packed", func(s *opsapi.ServerStatus) bool {
 		return s.Counters["history_files_packed"] > 2 && s.Counters["history_files_to_pack"] == 0
 	})
 }
@@ -139,7 +140,7 @@ func (b *agedBank) backupVerifies() {
 
 func (b *agedBank) wantRepaired(server int) {
 	b.t.Helper()
-	b.untilAll(fmt.Sprintf("server %d has repaired a block", server), func(s *client.ServerStatus) bool {
+	b.untilAll(fmt.Sprintf("server %d has repaired a block", server), func(s *opsapi.ServerStatus) bool {
 		return s.Server != server || s.Storage.RepairedBlocks > 0
 	})
 	b.serving(b.All()...)
@@ -200,10 +201,10 @@ func TestReadsAndStartsSurviveDamagedHistory(t *testing.T) {
 func TestCheckStorage(t *testing.T) {
 	t.Parallel()
 	b := newAgedBank(t, "--scrub-rate=0")
-	check := func(code int, want ...client.StorageResult) {
+	check := func(code int, want ...opsapi.StorageResult) {
 		t.Helper()
 		o := b.want(code, "check storage -o json")
-		v := decode[client.StorageCheck](t, o)
+		v := decode[opsapi.StorageCheck](t, o)
 		for i, result := range want {
 			if v.OK != (code == 0) || v.Servers[i].Result != result {
 				t.Fatalf("want %v: %s", want, o)
@@ -211,22 +212,22 @@ func TestCheckStorage(t *testing.T) {
 		}
 	}
 	b.age(10_000)
-	b.untilAll("the search index reads no more", func(s *client.ServerStatus) bool { return s.Counters["search_rows"] >= 10_000 })
-	b.untilAll("no scrub is complete", func(s *client.ServerStatus) bool { return !s.Storage.Scrubbed })
+	b.untilAll("the search index reads no more", func(s *opsapi.ServerStatus) bool { return s.Counters["search_rows"] >= 10_000 })
+	b.untilAll("no scrub is complete", func(s *opsapi.ServerStatus) bool { return !s.Storage.Scrubbed })
 	b.flip(70, 1, 2)
-	check(0, client.StorageRepaired, client.StorageRepaired, client.StorageIntact)
+	check(0, opsapi.StorageRepaired, opsapi.StorageRepaired, opsapi.StorageIntact)
 	b.must(b.Kill(3))
-	check(4, client.StorageIntact, client.StorageIntact, client.StorageUnchecked)
+	check(4, opsapi.StorageIntact, opsapi.StorageIntact, opsapi.StorageUnchecked)
 	b.must(b.Start(3))
 	b.serving(3)
-	b.untilAll("a scrub is complete", func(s *client.ServerStatus) bool { return s.Storage.Scrubbed })
+	b.untilAll("a scrub is complete", func(s *opsapi.ServerStatus) bool { return s.Storage.Scrubbed })
 
 	for _, n := range []int{1, 3} {
 		segments, err := filepath.Glob(filepath.Join(b.DataDir(n), "log-*.seg"))
 		b.must(err)
 		b.overwrite(segments, 520)
 	}
-	check(0, client.StorageRepaired, client.StorageIntact, client.StorageRepaired)
+	check(0, opsapi.StorageRepaired, opsapi.StorageIntact, opsapi.StorageRepaired)
 	b.must(b.Kill(1, 3))
 	b.must(b.Start(1, 3))
 	b.serving(b.All()...)
@@ -234,11 +235,11 @@ func TestCheckStorage(t *testing.T) {
 	tables, err := filepath.Glob(filepath.Join(b.DataDir(2), "state", "index", "*.sst"))
 	b.must(err)
 	b.overwrite(tables, 10)
-	check(7, client.StorageIntact, client.StorageDamaged, client.StorageIntact)
+	check(7, opsapi.StorageIntact, opsapi.StorageDamaged, opsapi.StorageIntact)
 	b.want(0, "status -o table", "raftbank replace 2", "may be stopped now: no, server 2 may not start again")
 
 	b.flip(100, 1, 2, 3)
-	check(7, client.StorageDamaged, client.StorageDamaged, client.StorageDamaged)
+	check(7, opsapi.StorageDamaged, opsapi.StorageDamaged, opsapi.StorageDamaged)
 	b.want(0, "status -o table", "rows 3100 to 3130", "raftbank repair", "may be stopped now: no")
 	b.pay(1)
 }
@@ -299,7 +300,7 @@ func TestRestoreTakesEachBlockFromAnIntactDirectory(t *testing.T) {
 	b.serving(1, 2)
 	id, err := client.TransferID("private")
 	b.must(err)
-	_, err = b.Client.EraseText(t.Context(), id)
+	_, err = b.Client.Erase(t.Context(), client.Erasure{IDs: []client.ID{id}})
 	b.must(err)
 	b.age(5000)
 	b.must(b.Kill(1, 2))

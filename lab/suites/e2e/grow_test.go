@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"raftbank/client"
+	"raftbank/api"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/report"
@@ -43,7 +43,7 @@ func TestGrow(t *testing.T) {
 	b.want(0, "grow", "prepared for a split: C1 into C1 and C4")
 	b.must(b.Start(10, 11, 12))
 	v := decode[report.Grow](t, b.want(0, "grow 1 --yes -o json"))
-	if v.Stage != client.GrowDone || v.Child != 4 || v.First != "501" || v.ChildAccounts == nil || *v.ChildAccounts != 500 || v.AlreadyDone {
+	if v.Stage != api.GrowDone || v.Child != 4 || v.First != "501" || v.ChildAccounts == nil || *v.ChildAccounts != 500 || v.AlreadyDone {
 		t.Fatalf("%+v", v)
 	}
 

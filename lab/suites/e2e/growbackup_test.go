@@ -17,6 +17,8 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/process"
 )
@@ -31,7 +33,7 @@ func nthPayment(n int64) (from, to client.Account) {
 
 // pacedBackup is a backup with the numbers of payments that it must have and can have.
 type pacedBackup struct {
-	client.Backup
+	opsapi.Backup
 	least, most int64
 	clusters    int
 }
@@ -50,7 +52,7 @@ func TestBackupsAroundASplit(t *testing.T) {
 	take := func() pacedBackup {
 		p := pacedBackup{least: paid.Load()}
 		var err error
-		p.Backup, err = b.Client.Backup(ctx, dir, client.BackupOptions{})
+		p.Backup, err = opsclient.Wrap(b.Client).BackupTo(ctx, backup.Plain(backup.Dir(dir)), opsapi.BackupOptions{})
 		p.most = paid.Load() + 1
 		b.must(err)
 		points, err := backup.Points(t.Context(), backup.Dir(dir))

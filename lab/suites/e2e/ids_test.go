@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
@@ -30,7 +30,7 @@ func TestReusedIDs(t *testing.T) {
 			b := newIDBank(t, clusters)
 			b.reuse("in-turn", false)
 			b.reuse("at-once", true)
-			if v := decode[client.IDCheck](t, b.want(0, "check ids -o json")); v.Payments != uint64(b.paid) || len(v.Reused) != 0 {
+			if v := decode[opsapi.IDCheck](t, b.want(0, "check ids -o json")); v.Payments != uint64(b.paid) || len(v.Reused) != 0 {
 				t.Fatalf("want %d payments and no reused id: %+v", b.paid, v)
 			}
 
@@ -57,7 +57,7 @@ func TestReusedIDs(t *testing.T) {
 			require.Equal(t, "committed", payWithin(unchecked, "paid-twice", 0).outcome())
 			b.must(b.Start(last...))
 			b.serving(last...)
-			reused := decode[client.IDCheck](t, b.want(0, "check ids -o json")).Reused
+			reused := decode[opsapi.IDCheck](t, b.want(0, "check ids -o json")).Reused
 			require.Len(t, reused, 1)
 			require.Equal(t, paidTwice.Key, reused[0].ID.String())
 			require.EqualValues(t, 2, reused[0].Payments)

@@ -16,6 +16,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/config"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/process"
 	"raftbank/lab/fixtures/transcript"
 )
@@ -139,7 +140,7 @@ func (o *outage) sendFile(path string) string {
 }
 
 func (o *outage) leadersOfC2() (leaders []int) {
-	status, err := o.client.Status(o.t.Context())
+	status, err := opsclient.Wrap(o.client).Status(o.t.Context())
 	require.NoError(o.t, err)
 	for _, s := range status.Cluster(2).Servers {
 		if s.Role == "leader" {

@@ -13,9 +13,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
@@ -329,8 +330,8 @@ func TestRemediesOfASplit(t *testing.T) {
 	// A replacement that has stopped after its first step.
 	b.startEmpty(1)
 	b.until("server 1 is removed", func() (bool, string) {
-		r, err := b.Client.Replace(t.Context(), client.ReplaceRequest{Server: 1, Attempt: 1})
-		return r.Phase == client.ReplaceRemoved, fmt.Sprint(r, err)
+		r, err := opsclient.Wrap(b.Client).Replace(t.Context(), opsapi.ReplaceRequest{Server: 1, Attempt: 1})
+		return r.Phase == opsapi.ReplaceRemoved, fmt.Sprint(r, err)
 	})
 	b.want(0, b.advised(b.want(3, grow, "is being replaced").Err, "replace"))
 

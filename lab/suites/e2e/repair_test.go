@@ -45,7 +45,7 @@ func TestRepairFromABackup(t *testing.T) {
 			b.want(0, "backup redact "+backups+" "+redacted)
 			id, err := client.TransferID("private")
 			b.must(err)
-			_, err = b.Client.EraseText(t.Context(), id)
+			_, err = b.Client.Erase(t.Context(), client.Erasure{IDs: []client.ID{id}})
 			b.must(err)
 			b.want(0, "transfer 1000 2 3 --reference Later")
 			b.want(0, "check conservation")

@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/server/daemon"
 )
 
@@ -75,8 +76,8 @@ func TestRevokeName(t *testing.T) {
 	remote, err := authority.Sign(keys.Token{Name: "bob", ID: "remote", Rights: keys.Operate, From: from, Until: from.Add(time.Hour)})
 	b.must(err)
 	asRemote := " --token-file " + b.write("remote.token", remote)
-	open := func(token string) *client.Client {
-		c, err := client.OpenWith(t.Context(), b.Topology.Servers()[0].Addr, client.Options{Token: token})
+	open := func(token string) *opsclient.Client {
+		c, err := opsclient.Open(t.Context(), b.Topology.Servers()[0].Addr, client.Options{Token: token})
 		b.must(err)
 		t.Cleanup(func() { _ = c.Close() })
 		return c
@@ -93,7 +94,7 @@ func TestRevokeName(t *testing.T) {
 	b.must(os.WriteFile(withoutKey, config, 0o600))
 	want(t, command(t, "", strings.Fields("token revoke bob --all --config "+withoutKey+asRemote)...), 2, "own token")
 	reader := b.want(0, "token create reader --rights accounts -q"+withKey).Out
-	if _, err := open(keys.Clean(reader)).RevokeTokensNamed(t.Context(), "bob"); err == nil || !strings.Contains(err.Error(), "requires operate") {
+	if _, err := open(keys.Clean(reader)).RevokeTokensNamed(t.Context(), "bob", false); err == nil || !strings.Contains(err.Error(), "requires operate") {
 		t.Errorf("without the right operate: %v", err)
 	}
 	b.want(2, "token revoke --all "+remote+withKey, "needs a name")

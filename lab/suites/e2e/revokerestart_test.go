@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/internals"
 )
 
 var restarts = flag.Int("restarts", 3, "how often TestRevokedTokenThroughRestarts restarts the bank")
@@ -115,6 +116,6 @@ func (b *protectedBank) readDirectly(ctx context.Context, token string, server i
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	_, err = c.BalanceAt(ctx, server, 1)
+	_, err = internals.Of(c).BalanceAt(ctx, internals.Of(c).View(), server, 1)
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
@@ -76,7 +77,7 @@ func TestLimitOfPreparedTransfers(t *testing.T) {
 
 func (b *bank) revokesUpToTheLimit() {
 	revoke := func(n int) error {
-		return b.Client.RevokeToken(b.t.Context(), fmt.Sprintf("%064d", n), time.Now().Add(time.Hour))
+		return opsclient.Wrap(b.Client).RevokeToken(b.t.Context(), fmt.Sprintf("%064d", n), time.Now().Add(time.Hour))
 	}
 	const workers = 100
 	for round := range 3 {

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/tempbank"
+	"raftbank/internal/opsclient"
 )
 
 // currency has no decimal places, so every output writes an amount below 1,000 in the same way.
@@ -52,7 +53,7 @@ func startBank(t *testing.T) *bank {
 	t.Cleanup(func() { _ = c.Close() })
 
 	web := httptest.NewUnstartedServer(nil)
-	web.Config.Handler = httpapi.New(httpapi.Options{Bank: c, Listen: web.Listener.Addr()})
+	web.Config.Handler = httpapi.New(httpapi.Options{Bank: opsclient.Wrap(c), Listen: web.Listener.Addr()})
 	web.Start()
 	t.Cleanup(web.Close)
 
@@ -79,7 +80,7 @@ func (b *bank) open(cluster int, balance uint64) client.Account {
 func (b *bank) awaitFinished() {
 	ctx, cancel := context.WithTimeout(b.t.Context(), time.Minute)
 	defer cancel()
-	for len(must(b.client.InDoubt(ctx)).Transfers) > 0 || len(must(b.client.Search(ctx, client.SearchQuery{AllowPartial: true})).Behind) > 0 {
+	for len(must(opsclient.Wrap(b.client).InDoubt(ctx)).Transfers) > 0 || len(must(b.client.Search(ctx, client.SearchQuery{AllowPartial: true})).Behind) > 0 {
 		check(ctx.Err())
 	}
 }

@@ -71,7 +71,6 @@ func (r *reader) request(template, formats string) {
 func (r *reader) payments() {
 	ctx, c := r.t.Context(), r.client
 	r.call("GetTransfer", must(c.GetTransfer(ctx, r.op.key)))
-	r.call("Gateway.GetTransfer", must(client.Gateway{Bank: c}.GetTransfer(ctx, r.op.sentID)))
 	r.request("GET /v1/transfers/{key}", "json")
 	r.request("raftbank get-transfer {key}", tables)
 

@@ -13,6 +13,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -28,7 +29,7 @@ func TestStatusNamesAClusterThatIsCutOff(t *testing.T) {
 	first, second := r.network.machines[0], r.network.machines[2]
 	r.openApart(first, second)
 	r.run(0, "transfer", "1", "1001", "1")
-	var status client.Status
+	var status opsapi.Status
 	r.must(json.Unmarshal([]byte(r.run(0, "status", "-o", "json")), &status))
 	leader, logged := *status.Cluster(2).Leader, len(r.servers[1].Log())
 

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -43,7 +45,7 @@ func BenchmarkOneMoreBackup(b *testing.B) {
 		payBatch(ctx, c, round, 1000)
 	}
 	full := backup.Dir(b.TempDir())
-	_, err := c.BackupTo(ctx, full, client.BackupOptions{})
+	_, err := opsclient.Wrap(c).BackupTo(ctx, full, opsapi.BackupOptions{})
 	must(b, err)
 	counts := []int{100, 10_000}
 	stores := []backup.Dir{divide(b, full, counts[0]), divide(b, full, counts[1])}
@@ -54,7 +56,7 @@ func BenchmarkOneMoreBackup(b *testing.B) {
 			for i := range stores {
 				i = (i + round) % len(stores)
 				began := time.Now()
-				taken, err := c.BackupTo(ctx, stores[i], client.BackupOptions{SkipListing: skipListing})
+				taken, err := opsclient.Wrap(c).BackupTo(ctx, stores[i], opsapi.BackupOptions{SkipListing: skipListing})
 				must(b, err)
 				if taken.New == 0 || taken.New > 1000 {
 					b.Fatalf("the backup copied %d rows for 100 payments", taken.New)

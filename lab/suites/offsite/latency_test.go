@@ -19,7 +19,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/process"
 )
@@ -41,7 +42,7 @@ func BenchmarkDistantBucket(b *testing.B) {
 		payBatch(b.Context(), bank.Client, round, 1000)
 	}
 	full := backup.Dir(b.TempDir())
-	_, err := bank.Client.BackupTo(b.Context(), full, client.BackupOptions{})
+	_, err := opsclient.Wrap(bank.Client).BackupTo(b.Context(), full, opsapi.BackupOptions{})
 	require.NoError(b, err)
 
 	server := httptest.NewServer(distantBucket(divide(b, full, *backupCount)))

@@ -13,7 +13,9 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
@@ -23,7 +25,7 @@ const bound = time.Minute
 
 // bank is a bank of two clusters of one server in this process, on the directories 1 and 2. Its files are as small as they can be.
 type bank struct {
-	*client.Client
+	*opsclient.Client
 	t        *testing.T
 	topology *shard.Topology
 	stop     context.CancelFunc
@@ -62,16 +64,16 @@ func openBankIn(t *testing.T, dir, currency string, decimals ...table) *bank {
 		}()
 	}
 	t.Cleanup(b.close)
-	b.Client, err = client.Open(clienthook.Topology(b.topology), "")
+	b.Client, err = opsclient.Open(clienthook.Topology(b.topology), "", client.Options{})
 	must(t, err)
-	b.await("every cluster has a leader", func(s client.Status) bool {
+	b.await("every cluster has a leader", func(s opsapi.Status) bool {
 		return s.Cluster(1).LeadingServer() != nil && s.Cluster(2).LeadingServer() != nil
 	})
 	return b
 }
 
 // await waits until the bank's status is as wanted. A server that ends by itself ends the test.
-func (b *bank) await(what string, done func(client.Status) bool) {
+func (b *bank) await(what string, done func(opsapi.Status) bool) {
 	b.t.Helper()
 	var gone error
 	_, err := process.Await(bound, what, func() (bool, string) {
@@ -90,7 +92,7 @@ func (b *bank) await(what string, done func(client.Status) bool) {
 // change sends a change to a cluster, past the client.
 func (b *bank) change(s shard.ID, c ledger.Change) {
 	b.t.Helper()
-	b.await("the change is applied", func(client.Status) bool {
+	b.await("the change is applied", func(opsapi.Status) bool {
 		reply, err := clienthook.Ask(context.Background(), b.topology.Cluster(s).Servers[0].Addr,
 			&wire.ChangeRequest{Header: wire.Header{Request: 1, Shard: s, Placement: shard.FirstVersion}, Changes: []ledger.Change{c}})
 		return err == nil && reply.Status == wire.StatusOK && reply.Results[0].Code == ledger.ResultChanged

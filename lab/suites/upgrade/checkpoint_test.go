@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/process"
 )
@@ -41,7 +42,7 @@ func oneCluster(t *testing.T, servers int, accounts shard.Account, opening uint6
 }
 
 func (u *upgrade) checkpointIndex() uint64 {
-	status, err := u.Client.Status(u.t.Context())
+	status, err := opsclient.Wrap(u.Client).Status(u.t.Context())
 	u.must(err)
 	return status.Cluster(1).Servers[0].Counters["checkpoint_index"]
 }

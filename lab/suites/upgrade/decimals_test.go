@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // table is a [decimals] table.
@@ -150,7 +151,7 @@ func TestUpgradeConfirmsDecimalPlaces(t *testing.T) {
 	b.command(nil, "upgrade finish", 2, "COP has 0 on server 1, but 2 on server 2", "PTS has accounts", "--decimals COP=N,PTS=N")
 	b.command(table{"BTC": 2, "PTS": 1}, "upgrade finish --decimals COP=0", 2, "BTC has 8 on servers 1, 2, but 2 in this command's configuration")
 	b.command(nil, "upgrade finish --decimals COP=19", 2, "between 0 and 18")
-	b.await("a refused command raises no cluster", func(s client.Status) bool { return s.Cluster(1).Servers[0].Level+s.Cluster(2).Servers[0].Level == 2 })
+	b.await("a refused command raises no cluster", func(s opsapi.Status) bool { return s.Cluster(1).Servers[0].Level+s.Cluster(2).Servers[0].Level == 2 })
 	b.command(nil, "upgrade finish --decimals COP=0,PTS=1", 0, "BTC = 8, COP = 0, EUR = 2, PTS = 1", "The upgrade is finished")
 	b.command(nil, "upgrade finish --decimals COP=0,PTS=1", 0)
 	b.command(nil, "upgrade finish --decimals COP=2", 2, "already recorded with 0")
@@ -200,7 +201,7 @@ func TestAvailableAtAnEarlierMoment(t *testing.T) {
 	for _, name := range []string{"old-first:eur", "old-second:eur"} {
 		a, err := b.Find(ctx, name)
 		must(t, err)
-		b.await(name+" had 5 available at its opening", func(client.Status) bool {
+		b.await(name+" had 5 available at its opening", func(opsapi.Status) bool {
 			h, err := b.History(ctx, a, client.HistoryOptions{})
 			must(t, err)
 			first := h.Lines[len(h.Lines)-1]
@@ -215,7 +216,7 @@ func TestAvailableAtAnEarlierMoment(t *testing.T) {
 	var moments []time.Time
 	for version, line := range []uint64{500, 70, 0, 9} {
 		must(t, b.ChangeAccount(ctx, a, client.Settings{Version: uint32(version), CreditLine: new(client.Units(line)), State: client.AccountOpen}))
-		rows, err := b.Datastore(ctx, b.serverOf(a), client.DatastoreQuery{Account: a.String(), Limit: 1})
+		rows, err := b.Datastore(ctx, b.serverOf(a), opsapi.DatastoreQuery{Account: a.String(), Limit: 1})
 		must(t, err)
 		moments = append(moments, time.Unix(0, rows.Servers[0].Entries[0].TimeNs))
 	}

@@ -11,6 +11,8 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/serverapi/opsapi"
+	"raftbank/internal/storage/backup"
 )
 
 // farEnd is when holds end that are still there when the directory is read.
@@ -22,9 +24,9 @@ func keepDirectory(t *testing.T, name string) {
 	b, about := openBank(t, dir), &facts{}
 	b.business(about, "first")
 	must(t, b.RevokeToken(context.Background(), "stolen", farEnd))
-	b.fill("every cluster has a checkpoint", 200, func(s *client.ServerStatus) bool { return s.Counters["checkpoint_index"] > 0 })
+	b.fill("every cluster has a checkpoint", 200, func(s *opsapi.ServerStatus) bool { return s.Counters["checkpoint_index"] > 0 })
 	b.business(about, "second")
-	b.fill("every log has hashes behind it", 4, func(s *client.ServerStatus) bool { return s.Commit > 200 })
+	b.fill("every log has hashes behind it", 4, func(s *opsapi.ServerStatus) bool { return s.Commit > 200 })
 	b.leavePrepared(about)
 	s, err := b.Status(context.Background())
 	must(t, err)
@@ -68,7 +70,7 @@ func (b *bank) business(about *facts, round string) {
 	secret := client.NewID()
 	_, err := b.Transfer(ctx, client.Transfer{ID: secret, From: anna, To: hotel, Amount: n(1), Note: client.Note{Reference: "Secret"}})
 	must(b.t, err)
-	_, err = b.EraseText(ctx, secret)
+	_, err = b.Erase(ctx, client.Erasure{IDs: []client.ID{secret}})
 	must(b.t, err)
 	about.Transfers = append(about.Transfers, client.TransferRecord{ID: secret.String()})
 	cancelled := client.NewID()
@@ -88,13 +90,13 @@ func (b *bank) business(about *facts, round string) {
 			_, err = b.ReleaseHold(ctx, h.ID)
 			must(b.t, err)
 		}
-		b.await("a hold ends at its time", func(client.Status) bool {
+		b.await("a hold ends at its time", func(opsapi.Status) bool {
 			info, err := b.FindHold(ctx, h.ID)
 			return err == nil && (end == farEnd || info.Status == "ended")
 		})
 		about.Holds = append(about.Holds, client.HoldInfo{ID: h.ID.String()})
 	}
-	backup, err := b.Backup(ctx, b.t.TempDir(), client.BackupOptions{}) // with an audit
+	backup, err := b.BackupTo(ctx, backup.Plain(backup.Dir(b.t.TempDir())), opsapi.BackupOptions{}) // with an audit
 	must(b.t, err)
 	if !backup.Noted {
 		b.t.Fatalf("the backup was not noted: %+v", backup)
@@ -105,9 +107,9 @@ func (b *bank) business(about *facts, round string) {
 }
 
 // fill moves money to and fro in batches, four transfers or a multiple, until both servers are as wanted.
-func (b *bank) fill(what string, batch int, done func(*client.ServerStatus) bool) {
+func (b *bank) fill(what string, batch int, done func(*opsapi.ServerStatus) bool) {
 	b.t.Helper()
-	b.await(what, func(s client.Status) bool {
+	b.await(what, func(s opsapi.Status) bool {
 		var many []client.Transfer
 		for i := range client.Account(batch) {
 			first := 3 + 10*(i%2)

@@ -18,9 +18,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 )
@@ -42,7 +44,7 @@ type cluster struct {
 	Newest  uint64       // entry when the directory was kept
 	Marks   ledger.Marks // in the checkpoint
 	Revoked []string     // tokens, likewise
-	Hashes  []client.HashAt
+	Hashes  []opsapi.HashAt
 }
 
 // TestKept opens the data directories that earlier versions have written, and compares what they hold.
@@ -90,8 +92,8 @@ func look(t *testing.T, dir string, about *facts) *facts {
 	}
 	ctx, b := context.Background(), openBank(t, dir)
 	defer b.close()
-	b.await("nothing is prepared", func(s client.Status) bool {
-		return !slices.ContainsFunc(s.Shards, func(c client.ShardStatus) bool { return c.Servers[0].Prepared > 0 })
+	b.await("nothing is prepared", func(s opsapi.Status) bool {
+		return !slices.ContainsFunc(s.Shards, func(c opsapi.ShardStatus) bool { return c.Servers[0].Prepared > 0 })
 	})
 	check, err := b.CheckConservation(ctx)
 	must(t, err)
@@ -126,7 +128,7 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		must(t, err)
 		h, err := b.History(ctx, a, client.HistoryOptions{})
 		must(t, err)
-		h.Freshness, h.Next = client.Freshness{}, ""
+		h.Freshness, h.Next = api.Freshness{}, ""
 		for i := range h.Lines { // 0.2.0 did not report them; see TestAvailableAtAnEarlierMoment
 			l := &h.Lines[i]
 			l.CreditLine, l.State, l.Hold = "", "", ""
@@ -157,9 +159,9 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		}
 		r.CommittedAt = time.Time{} // 0.2.0 did not report it
 		for i := range r.Shards {
-			r.Shards[i].Freshness = client.Freshness{}
+			r.Shards[i].Freshness = api.Freshness{}
 			// How an unfinished one ends is known; when, each run decides anew.
-			r.Shards[i].Entries = slices.DeleteFunc(r.Shards[i].Entries, func(e client.Entry) bool { return e.Index > f.Clusters[r.Shards[i].Shard-1].Newest })
+			r.Shards[i].Entries = slices.DeleteFunc(r.Shards[i].Entries, func(e api.Entry) bool { return e.Index > f.Clusters[r.Shards[i].Shard-1].Newest })
 		}
 		f.Transfers = append(f.Transfers, r)
 	}

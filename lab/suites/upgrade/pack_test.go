@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -99,7 +100,7 @@ func (u *upgrade) plainLoad() string {
 
 // packing returns how many files all servers have packed, and how many they have yet to pack.
 func (u *upgrade) packing() (packed, waiting uint64) {
-	status, err := u.Client.Status(u.t.Context())
+	status, err := opsclient.Wrap(u.Client).Status(u.t.Context())
 	u.must(err)
 	for _, s := range status.Cluster(1).Servers {
 		if !s.Up {

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/network/transport"
+	"raftbank/internal/opsclient"
 	"raftbank/lab/fixtures/process"
 )
 
@@ -97,7 +98,7 @@ func (b *protectedBank) fillTheList() {
 	for caller := range errs {
 		wg.Go(func() {
 			for n := 0; n < ledger.MaxRevoked && errs[caller] == nil; n++ {
-				errs[caller] = b.Client.RevokeToken(b.t.Context(), fmt.Sprint(caller, "-", n), time.Now().Add(time.Hour))
+				errs[caller] = opsclient.Wrap(b.Client).RevokeToken(b.t.Context(), fmt.Sprint(caller, "-", n), time.Now().Add(time.Hour))
 			}
 		})
 	}

@@ -16,6 +16,8 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/process"
 	"raftbank/lab/linear"
 	"raftbank/lab/recorder"
@@ -211,7 +213,7 @@ func (u *upgrade) compare(load *recorder.Recorder) {
 	if v.Outcomes[string(client.Committed)] == 0 || v.Unanswered > 0 {
 		u.t.Error("nothing was committed, or a read was not answered")
 	}
-	c, err := u.Client.CheckConservation(context.Background())
+	c, err := opsclient.Wrap(u.Client).CheckConservation(context.Background())
 	if err != nil || c.OK == nil || !*c.OK {
 		u.t.Errorf("the bank's sums or replicas: %+v, %v", c, err)
 	}
@@ -224,7 +226,7 @@ func (u *upgrade) compare(load *recorder.Recorder) {
 // timed_out tombstone there, although it was refused in time.
 func (u *upgrade) checkNoTimeouts() {
 	for _, n := range u.All() { // any single server may lag behind its leader
-		rows, err := u.Client.Datastore(context.Background(), n, client.DatastoreQuery{})
+		rows, err := opsclient.Wrap(u.Client).Datastore(context.Background(), n, opsapi.DatastoreQuery{})
 		u.must(err)
 		for _, e := range rows.Servers[0].Entries {
 			if e.Reason == string(client.ReasonTimedOut) {

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -81,10 +82,10 @@ func runBalance(ctx context.Context, a *app.App, word string) error {
 	if strings.HasPrefix(word, "@") {
 		return bankBalance(ctx, a, word)
 	}
-	v, err := app.Ask(ctx, a, func(c app.Backend) (client.Balance, error) {
+	v, err := app.Ask(ctx, a, func(c app.Backend) (opsapi.Balance, error) {
 		account, err := a.AccountOf(ctx, c, word)
 		if err != nil {
-			return client.Balance{Account: word}, err
+			return opsapi.Balance{Account: word}, err
 		}
 		return c.Replicas(ctx, account)
 	})
@@ -110,7 +111,7 @@ func runBalance(ctx context.Context, a *app.App, word string) error {
 }
 
 // explainReplicas says why some replicas differ from the strong read. It returns "" if none does.
-func explainReplicas(v client.Balance) string {
+func explainReplicas(v opsapi.Balance) string {
 	var behind, ahead []int
 	for _, r := range v.Replicas {
 		same := r.Balance == v.Balance && r.Available == v.Available && r.PendingIn == v.PendingIn && r.PendingOut == v.PendingOut
@@ -132,7 +133,7 @@ func explainReplicas(v client.Balance) string {
 }
 
 // staleBalance explains why the strong read of a balance has failed. The cause can be another cluster.
-func staleBalance(v *client.Balance) error {
+func staleBalance(v *opsapi.Balance) error {
 	answering := 0
 	for _, r := range v.Replicas {
 		if r.Up {
@@ -153,7 +154,7 @@ func staleBalance(v *client.Balance) error {
 
 // balanceTable prints the result of the read, and a row for each replica. Except in the table
 // format, the result is the first row, with the role "strong" or "stale".
-func balanceTable(a *app.App, w io.Writer, v client.Balance) {
+func balanceTable(a *app.App, w io.Writer, v opsapi.Balance) {
 	how := "strong"
 	if !v.Strong {
 		how = "stale"

@@ -21,6 +21,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/httpapi"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/fixtures/clitest"
 )
@@ -327,7 +328,7 @@ func (b *plantedBank) readCommands(all readings) {
 
 // backUp makes a backup, and returns the text in all its rows.
 func (b *plantedBank) backUp(dir string) string {
-	_, err := b.client.Backup(b.Context(), dir, client.BackupOptions{})
+	_, err := b.client.BackupTo(b.Context(), backup.Plain(backup.Dir(dir)), opsapi.BackupOptions{})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/sessiontest"
 )
@@ -48,16 +49,16 @@ func (lacksCluster) History(_ context.Context, _ client.Account, o client.Histor
 	return client.History{Lines: make([]client.HistoryLine, 60), Next: "more"}, nil
 }
 
-func (lacksCluster) Datastore(context.Context, int, client.DatastoreQuery) (client.Datastore, error) {
-	return client.Datastore{Servers: []client.ServerDatastore{{Server: 1, Shard: 1, Cluster: "C1", Up: true}, {Server: 2, Shard: 2, Cluster: "C2"}}}, nil
+func (lacksCluster) Datastore(context.Context, int, opsapi.DatastoreQuery) (opsapi.Datastore, error) {
+	return opsapi.Datastore{Servers: []opsapi.ServerDatastore{{Server: 1, Shard: 1, Cluster: "C1", Up: true}, {Server: 2, Shard: 2, Cluster: "C2"}}}, nil
 }
 
-func (lacksCluster) InDoubt(context.Context) (client.InDoubt, error) {
-	return client.InDoubt{Shards: []client.InDoubtShard{{Cluster: "C1", Total: 5}}}, nil
+func (lacksCluster) InDoubt(context.Context) (opsapi.InDoubt, error) {
+	return opsapi.InDoubt{Shards: []opsapi.InDoubtShard{{Cluster: "C1", Total: 5}}}, nil
 }
 
-func (lacksCluster) CheckIDs(context.Context) (client.IDCheck, error) {
-	return client.IDCheck{More: true}, nil
+func (lacksCluster) CheckIDs(context.Context) (opsapi.IDCheck, error) {
+	return opsapi.IDCheck{More: true}, nil
 }
 
 func (lacksCluster) Closing(_ context.Context, _ uint32, page func([]client.AccountInfo) error) error {

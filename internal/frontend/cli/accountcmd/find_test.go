@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/httpapi"
@@ -114,8 +115,8 @@ func TestSearchAndTotals(t *testing.T) {
 	topology := loadtest.Topology(3, 30, ports)
 	defer clitest.RunServers(t, topology, t.TempDir())()
 	b := &searchBank{T: t, client: clitest.AwaitBank(t, topology)}
-	b.api = httpapi.New(httpapi.Options{Bank: b.client, Verify: func(token string) (client.Holder, error) {
-		return client.Holder{Name: token, Owner: strings.TrimPrefix(token, "operator"), Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}, nil
+	b.api = httpapi.New(httpapi.Options{Bank: b.client, Verify: func(token string) (tokens.Holder, error) {
+		return tokens.Holder{Name: token, Owner: strings.TrimPrefix(token, "operator"), Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
 	// The customers and the shop are on three clusters, and the rival has the shop's series.
 	mia, noah := ownerLike("mia", func(s uint32) bool { return s < 1000 }), ownerLike("noah", func(s uint32) bool { return s > 3000 })

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
@@ -29,8 +29,8 @@ func TestFindByAmount(t *testing.T) {
 	topology := loadtest.Topology(2, 30, ports)
 	defer clitest.RunServers(t, topology, t.TempDir())()
 	b := &searchBank{T: t, client: clitest.AwaitBank(t, topology)}
-	b.api = httpapi.New(httpapi.Options{Bank: b.client, Verify: func(token string) (client.Holder, error) {
-		holder := client.Holder{Name: token, Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}
+	b.api = httpapi.New(httpapi.Options{Bank: b.client, Verify: func(token string) (tokens.Holder, error) {
+		holder := tokens.Holder{Name: token, Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}
 		if token != "operator" {
 			holder.Owner = token
 		}

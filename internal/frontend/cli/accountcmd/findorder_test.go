@@ -13,6 +13,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/loadtest"
@@ -59,8 +60,8 @@ func TestFindingCustomersAndOrders(t *testing.T) {
 	topology := loadtest.Topology(2, 20, ports)
 	defer clitest.RunServers(t, topology, t.TempDir())()
 	c := clitest.AwaitBank(t, topology)
-	api := httpapi.New(httpapi.Options{Bank: c, Verify: func(token string) (client.Holder, error) {
-		return client.Holder{Name: token, Owner: strings.TrimPrefix(token, "operator"), Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}, nil
+	api := httpapi.New(httpapi.Options{Bank: c, Verify: func(token string) (tokens.Holder, error) {
+		return tokens.Holder{Name: token, Owner: strings.TrimPrefix(token, "operator"), Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
 	mia, shop := ownerLike("mia", func(s uint32) bool { return s < 1000 }), ownerLike("shop", func(s uint32) bool { return s > 3000 })
 	b := &searchBank{T: t, client: c, api: api}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
@@ -226,7 +227,7 @@ func (s *statement) add(l *bank.Entry) {
 }
 
 // FreshText says which server answered a stale read, and how far behind it was.
-func FreshText(f client.Freshness) string {
+func FreshText(f api.Freshness) string {
 	return fmt.Sprintf("stale read from server %d (%s) at index %d, %d behind the most up-to-date of %s that answered",
 		f.Server, f.Role, f.Applied, f.Behind, human.Plural(f.Heard, "replica"))
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/loadtest"
@@ -21,8 +21,8 @@ import (
 
 // operatorAPI serves a bank over HTTP, and lets every token read all of it.
 func operatorAPI(c *clitest.Client) http.Handler {
-	return httpapi.New(httpapi.Options{Bank: c, Verify: func(token string) (client.Holder, error) {
-		return client.Holder{Name: token, Rights: []string{"read", "operate"}, Until: time.Now().Add(time.Hour)}, nil
+	return httpapi.New(httpapi.Options{Bank: c, Verify: func(token string) (tokens.Holder, error) {
+		return tokens.Holder{Name: token, Rights: []string{"read", "operate"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
 }
 

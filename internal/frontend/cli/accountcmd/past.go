@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/balances"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
@@ -29,7 +30,7 @@ func balanceAt(ctx context.Context, a *app.App, word, text string) error {
 	}
 	v.At = shown.UTC().Format(time.RFC3339Nano)
 	var account client.Account
-	past, err := app.Ask(ctx, a, func(c app.Backend) (past client.PastBalances, err error) {
+	past, err := app.Ask(ctx, a, func(c app.Backend) (past balances.Past, err error) {
 		if account, err = a.AccountOf(ctx, c, word); err != nil {
 			return past, err
 		}
@@ -92,7 +93,7 @@ func printBalanceAt(a *app.App, w io.Writer, v *report.BalanceThen, at time.Time
 }
 
 // bankBalanceAt prints what a company account had in each currency.
-func bankBalanceAt(a *app.App, word string, past client.PastBalances) error {
+func bankBalanceAt(a *app.App, word string, past balances.Past) error {
 	infos := past.Balances
 	v := report.Accounts{Accounts: append([]client.AccountInfo{}, infos...), Provisional: past.Provisional}
 	return a.Answer(&v, &v.Error, nil, func(w io.Writer) {

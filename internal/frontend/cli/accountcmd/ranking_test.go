@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/lab/fixtures/clitest"
@@ -33,8 +34,8 @@ func newRankedBank(t *testing.T) *clitest.Client {
 
 // getAs sends a request with the token of an owner, or of the whole bank.
 func getAs(c httpapi.Bank, owner, target string) *httptest.ResponseRecorder {
-	api := httpapi.New(httpapi.Options{Bank: c, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, Verify: func(string) (client.Holder, error) {
-		return client.Holder{Name: "app", Rights: []string{"read"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
+	api := httpapi.New(httpapi.Options{Bank: c, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, Verify: func(string) (tokens.Holder, error) {
+		return tokens.Holder{Name: "app", Rights: []string{"read"}, Owner: owner, Until: time.Now().Add(time.Hour)}, nil
 	}})
 	r := httptest.NewRequest("GET", "http://localhost"+target, nil)
 	r.Header.Set("Authorization", "Bearer token")

@@ -11,6 +11,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
@@ -19,6 +20,9 @@ import (
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/service"
 	"raftbank/internal/frontend/tally"
+	"raftbank/internal/opsclient"
+	"raftbank/internal/serverapi/opsapi"
+	"raftbank/internal/storage/backup"
 	"raftbank/internal/support/missingnames"
 	"raftbank/internal/text/cmdline"
 )
@@ -74,26 +78,24 @@ type App struct {
 // Backend is what the commands need of a client. Connect returns one; tests wrap it.
 type Backend interface {
 	httpapi.Bank
-	Replicas(ctx context.Context, a client.Account) (client.Balance, error)
-	Datastore(ctx context.Context, server int, q client.DatastoreQuery) (client.Datastore, error)
-	Verify(token string) (client.Holder, error)
+	Replicas(ctx context.Context, a client.Account) (opsapi.Balance, error)
+	Datastore(ctx context.Context, server int, q opsapi.DatastoreQuery) (opsapi.Datastore, error)
+	Verify(token string) (tokens.Holder, error)
 	Ready(ctx context.Context) error
-	InDoubt(ctx context.Context) (client.InDoubt, error)
-	CheckConservation(ctx context.Context) (client.Check, error)
-	CheckIDs(ctx context.Context) (client.IDCheck, error)
-	RepairFrom(ctx context.Context, store client.BackupStore, o client.RepairOptions) (client.Repair, error)
-	CheckStorage(ctx context.Context, progress func(client.StorageCheck)) (client.StorageCheck, error)
+	InDoubt(ctx context.Context) (opsapi.InDoubt, error)
+	Owed(ctx context.Context, at time.Time) (map[client.Currency]string, error)
+	CheckConservation(ctx context.Context) (opsapi.Check, error)
+	CheckIDs(ctx context.Context) (opsapi.IDCheck, error)
+	RepairFrom(ctx context.Context, store backup.Store, o opsapi.RepairOptions) (opsapi.Repair, error)
+	CheckStorage(ctx context.Context, progress func(opsapi.StorageCheck)) (opsapi.StorageCheck, error)
 	Abandon(ctx context.Context, servers ...int) error
-	Replace(ctx context.Context, q client.ReplaceRequest) (client.ReplaceReply, error)
-	Upgrade(ctx context.Context) (client.Upgrade, error)
-	FinishUpgradeWith(ctx context.Context, o client.UpgradeOptions) (client.Upgrade, error)
-	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
+	Replace(ctx context.Context, q opsapi.ReplaceRequest) (opsapi.ReplaceReply, error)
+	Upgrade(ctx context.Context) (opsapi.Upgrade, error)
+	FinishUpgrade(ctx context.Context, o opsapi.UpgradeOptions) (opsapi.Upgrade, error)
 	RevokeToken(ctx context.Context, id string, until time.Time) error
-	RevokeTokensNamed(ctx context.Context, name string) (time.Time, error)
-	BackupTo(ctx context.Context, store client.BackupStore, o client.BackupOptions) (client.Backup, error)
+	RevokeTokensNamed(ctx context.Context, name string, record bool) (time.Time, error)
+	BackupTo(ctx context.Context, store backup.Store, o opsapi.BackupOptions) (opsapi.Backup, error)
 	Topology() *shard.Topology
-	Capacity(ctx context.Context) (client.Capacity, error)
-	Forecast(ctx context.Context) client.Forecast
 	CheckGrow(ctx context.Context, s client.Split) (client.Growth, error)
 	Grow(ctx context.Context, s client.Split, progress func(client.Growth)) (client.Growth, error)
 	CancelGrow(ctx context.Context) (client.Growth, error)
@@ -109,7 +111,7 @@ type DemoControls interface {
 
 // connected is a client with the topology that it has learned from the servers.
 type connected struct {
-	*client.Client
+	*opsclient.Client
 	latest *atomic.Pointer[shard.Topology]
 }
 
@@ -118,7 +120,7 @@ func (c connected) Topology() *shard.Topology { return c.latest.Load() }
 // Connect opens a client of the bank that the hook describes.
 func Connect(h clienthook.Hook, o client.Options) (Backend, error) {
 	h.Latest = new(atomic.Pointer[shard.Topology])
-	c, err := client.OpenWith(clienthook.With(context.Background(), h), "", o)
+	c, err := opsclient.Open(clienthook.With(context.Background(), h), "", o)
 	if err != nil {
 		return nil, err
 	}

@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
 // AwaitedFounders names the servers to start if no server serves yet, and those that run are
 // waiting for the others, as in a new bank. Otherwise it returns "".
-func AwaitedFounders(s client.Status) string {
+func AwaitedFounders(s opsapi.Status) string {
 	var waiting, silent []int
 	for _, c := range s.Shards {
 		for _, server := range c.Servers {

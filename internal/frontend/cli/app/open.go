@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -60,7 +61,7 @@ func (a *App) TellWaiting(ctx context.Context, c Backend) (end func()) {
 }
 
 // awaitedClusters describes what each unavailable cluster is waiting for, such as "a leader of C1".
-func awaitedClusters(s client.Status) (texts []string) {
+func awaitedClusters(s opsapi.Status) (texts []string) {
 	if text := AwaitedFounders(s); text != "" {
 		return []string{text}
 	}

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -51,17 +52,17 @@ type interruptingBank struct {
 	interrupt context.CancelFunc
 }
 
-func (b interruptingBank) Datastore(ctx context.Context, n int, q client.DatastoreQuery) (client.Datastore, error) {
+func (b interruptingBank) Datastore(ctx context.Context, n int, q opsapi.DatastoreQuery) (opsapi.Datastore, error) {
 	b.interrupt()
 	return b.MemBank.Datastore(ctx, n, q)
 }
 
-func (b interruptingBank) CheckConservation(ctx context.Context) (client.Check, error) {
+func (b interruptingBank) CheckConservation(ctx context.Context) (opsapi.Check, error) {
 	b.interrupt()
 	return b.MemBank.CheckConservation(ctx)
 }
 
-func (b interruptingBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
+func (b interruptingBank) Replicas(ctx context.Context, a client.Account) (opsapi.Balance, error) {
 	b.interrupt()
 	return b.MemBank.Replicas(ctx, a)
 }
@@ -90,7 +91,7 @@ func TestInterruptedCommandsExitAsInterrupted(t *testing.T) {
 // slowBank answers after two seconds.
 type slowBank struct{ *clitest.MemBank }
 
-func (b slowBank) Replicas(ctx context.Context, a client.Account) (client.Balance, error) {
+func (b slowBank) Replicas(ctx context.Context, a client.Account) (opsapi.Balance, error) {
 	<-time.After(2 * time.Second) // synctest's fake time
 	return b.MemBank.Replicas(ctx, a)
 }

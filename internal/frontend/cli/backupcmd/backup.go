@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/buildinfo"
@@ -29,7 +30,7 @@ func NewBackupCmd(a *app.App) *cobra.Command {
 	var service backupService
 	var fromData []string
 	var cmd *cobra.Command
-	o := client.BackupOptions{Version: buildinfo.Version()}
+	o := opsapi.BackupOptions{Version: buildinfo.Version()}
 	cmd = a.NewCommand("backup DIR", "Back up the bank to a directory or an S3 bucket",
 		"Takes a consistent backup of all clusters while the bank keeps running. An audit fixes the point in "+
 			"time, and the history up to that point is copied from followers. On a protected bank, the token needs "+
@@ -86,12 +87,12 @@ func pointFlag(cmd *cobra.Command, point *string) {
 	cmd.Flags().StringVar(point, "point", "", "use the backup taken at `TIME`, such as 2026-12-26T13:09, or a unique prefix of a name in backup list (default: the newest)")
 }
 
-func runBackup(ctx context.Context, a *app.App, store backup.Store, o client.BackupOptions) error {
+func runBackup(ctx context.Context, a *app.App, store backup.Store, o opsapi.BackupOptions) error {
 	v, began := report.Backup{}, a.Now()
 	o.Progress = func(done, of uint64) {
 		a.Progress(fmt.Sprintf("%s of %s", human.Count(done), human.Plural(int(of), "row")))
 	}
-	taken, err := app.Ask(ctx, a, func(c app.Backend) (client.Backup, error) { return c.BackupTo(ctx, store, o) })
+	taken, err := app.Ask(ctx, a, func(c app.Backend) (opsapi.Backup, error) { return c.BackupTo(ctx, store, o) })
 	a.Progress("")
 	if taken.Recopied > 0 {
 		a.Tellf("warning: files of earlier backups were missing, so %s had to be copied again. Find out what deletes them", human.Plural(int(taken.Recopied), "row"))

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/client"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/backupcmd"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/freeport"
@@ -81,7 +81,7 @@ func TestBackup(t *testing.T) {
 		c = clitest.AwaitBank(t, &moved)
 		if _, err := process.Await(time.Minute, "the restored bank serves", func() (bool, string) {
 			s, err := c.Status(t.Context())
-			return err == nil && !slices.ContainsFunc(s.Shards, func(c client.ShardStatus) bool { return c.LeadingServer() == nil }), fmt.Sprint(s, err)
+			return err == nil && !slices.ContainsFunc(s.Shards, func(c opsapi.ShardStatus) bool { return c.LeadingServer() == nil }), fmt.Sprint(s, err)
 		}); err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/proof"
 	"raftbank/internal/text/human"
@@ -40,7 +41,7 @@ func newKeygenCmd(a *app.App) *cobra.Command {
 }
 
 // signingFlags adds the flags that make a backup write signed checkpoints.
-func signingFlags(cmd *cobra.Command, o *client.BackupOptions) {
+func signingFlags(cmd *cobra.Command, o *opsapi.BackupOptions) {
 	cmd.Flags().StringVar(&o.SigningKeyFile, "signing-key", "", "sign the history with the key in `FILE`, from backup keygen; needs --checkpoints")
 	cmd.Flags().StringVar(&o.CheckpointDir, "checkpoints", "", "write the signed checkpoints for the auditor to the local directory `DIR`")
 }

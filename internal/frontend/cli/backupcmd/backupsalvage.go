@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/buildinfo"
@@ -40,7 +41,7 @@ func backUpSurvivors(ctx context.Context, a *app.App, store backup.Store, paths 
 		return salvageError(err, store, s.Bytes > 0)
 	}
 	p := &s.Point
-	taken := client.Backup{Dir: store.String(), Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows(), New: p.Rows(), Bytes: s.Bytes}
+	taken := opsapi.Backup{Dir: store.String(), Point: p.Name(), Time: p.Time, Bank: p.Bank, Cut: p.Cut, Rows: p.Rows(), New: p.Rows(), Bytes: s.Bytes}
 	return printBackup(a, &report.Backup{Backup: taken, ElapsedMs: a.Now().Sub(began).Milliseconds()}, nil, "")
 }
 

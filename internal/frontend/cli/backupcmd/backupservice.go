@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/backuploop"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/service"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -37,7 +37,7 @@ func (s *backupService) addFlags(cmd *cobra.Command) {
 }
 
 // run takes backups until ctx ends.
-func (s *backupService) run(ctx context.Context, a *app.App, store backup.Store, o client.BackupOptions) error {
+func (s *backupService) run(ctx context.Context, a *app.App, store backup.Store, o opsapi.BackupOptions) error {
 	if s.every < backuploop.MinInterval {
 		return exit.Usagef("--every %v is too short: it must be at least %v", s.every, backuploop.MinInterval)
 	}
@@ -54,7 +54,7 @@ func (s *backupService) run(ctx context.Context, a *app.App, store backup.Store,
 		return err
 	}
 	defer c.Close()
-	loop := backuploop.New(backuploop.Options{Every: s.every, Log: log, Take: func(ctx context.Context, skipListing bool) (client.Backup, error) {
+	loop := backuploop.New(backuploop.Options{Every: s.every, Log: log, Take: func(ctx context.Context, skipListing bool) (opsapi.Backup, error) {
 		o.SkipListing = skipListing
 		return c.BackupTo(ctx, store, o)
 	}})

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/checkcmd"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/text/human"
@@ -34,7 +34,7 @@ func NewRepairCmd(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o := client.RepairOptions{Time: p.Time, Progress: checkcmd.StorageProgress(a)}
+			o := opsapi.RepairOptions{Time: p.Time, Progress: checkcmd.StorageProgress(a)}
 			if !skipVerify {
 				o.Verify = func() error {
 					_, err := restore.Inspect(ctx, store, p, restoreProgress(a, "verifying the backup"))
@@ -50,7 +50,7 @@ func NewRepairCmd(a *app.App) *cobra.Command {
 	return cmd
 }
 
-func runRepair(ctx context.Context, a *app.App, store backup.Store, o client.RepairOptions) error {
+func runRepair(ctx context.Context, a *app.App, store backup.Store, o opsapi.RepairOptions) error {
 	c, done, err := a.Open(clienthook.Hook{})
 	if err != nil {
 		return err

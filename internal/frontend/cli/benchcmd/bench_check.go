@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // benchCheckWait bounds the check after a run: replicas may still have a backlog.
@@ -17,7 +18,7 @@ const benchCheckWait = 60 * time.Second
 // benchCheck checks the bank after a run, and stores the verdict and any failure in result. It
 // repeats an inconclusive check for up to benchCheckWait. died returns an error if a spawned server
 // has exited, in which case the check is not repeated.
-func benchCheck(ctx context.Context, a *app.App, ask func(context.Context) (client.Check, error), result *report.Bench, died func() error) {
+func benchCheck(ctx context.Context, a *app.App, ask func(context.Context) (opsapi.Check, error), result *report.Bench, died func() error) {
 	if ctx.Err() != nil {
 		result.CheckNote = noteInterrupted
 		result.Error = verdictOf(result, died())
@@ -38,7 +39,7 @@ func benchCheck(ctx context.Context, a *app.App, ask func(context.Context) (clie
 		case err == nil:
 			loadtest.Checked(result, check)
 		case !looked: // a later error must not overwrite an earlier attempt's findings
-			loadtest.Checked(result, client.Check{Note: "not checked: " + err.Error()})
+			loadtest.Checked(result, opsapi.Check{Note: "not checked: " + err.Error()})
 		}
 		if ctx.Err() != nil && !foundViolation(result) {
 			result.ConservationOK, result.HashesOK, result.CheckNote = nil, nil, noteInterrupted

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 func TestBenchTopology(t *testing.T) {
@@ -114,13 +115,13 @@ func TestBenchVerdict(t *testing.T) {
 // returns an error.
 func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 	ok := true
-	whole := client.Check{OK: &ok, Shards: []client.ShardCheck{{HashesOK: &ok}}}
+	whole := opsapi.Check{OK: &ok, Shards: []opsapi.ShardCheck{{HashesOK: &ok}}}
 	var errs strings.Builder
 	a := app.New(nil, io.Discard, &errs)
 	looks := 0
-	ask := func(context.Context) (client.Check, error) {
+	ask := func(context.Context) (opsapi.Check, error) {
 		if looks++; looks < 2 {
-			return client.Check{OK: &ok, Note: "1 servers do not answer and were not checked", Shards: whole.Shards}, nil
+			return opsapi.Check{OK: &ok, Note: "1 servers do not answer and were not checked", Shards: whole.Shards}, nil
 		}
 		return whole, nil
 	}
@@ -140,7 +141,7 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 	require.NotNil(t, r.Error)
 
 	// If the check fails, the note has the cause.
-	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
+	ask = func(context.Context) (opsapi.Check, error) { return opsapi.Check{}, errors.New("closed") }
 	benchCheck(t.Context(), a, ask, r, func() error { return nil })
 	require.NotNil(t, r.Error)
 	require.Contains(t, r.CheckNote, "closed")
@@ -151,12 +152,12 @@ func TestBenchRepeatsAnIncompleteCheck(t *testing.T) {
 func TestBenchCheckKeepsFindingsAfterATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ok, looks := true, 0
-		ask := func(ctx context.Context) (client.Check, error) {
+		ask := func(ctx context.Context) (opsapi.Check, error) {
 			if looks++; looks < 3 {
-				return client.Check{OK: &ok, Shards: []client.ShardCheck{{}}}, nil
+				return opsapi.Check{OK: &ok, Shards: []opsapi.ShardCheck{{}}}, nil
 			}
 			<-ctx.Done()
-			return client.Check{}, ctx.Err()
+			return opsapi.Check{}, ctx.Err()
 		}
 		r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
 		benchCheck(t.Context(), app.New(nil, io.Discard, io.Discard), ask, r, func() error { return nil })
@@ -188,9 +189,9 @@ func TestInterruptedBench(t *testing.T) {
 
 	// An interruption of the check is reported too.
 	ctx, cancel = context.WithCancel(t.Context())
-	ask := func(context.Context) (client.Check, error) {
+	ask := func(context.Context) (opsapi.Check, error) {
 		cancel()
-		return client.Check{Note: "not comparable"}, nil
+		return opsapi.Check{Note: "not comparable"}, nil
 	}
 	benchCheck(ctx, a, ask, r, func() error { return nil })
 	require.NotNil(t, r.Error)

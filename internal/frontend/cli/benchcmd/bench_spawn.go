@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/frontend/loadtest"
+	"raftbank/internal/opsclient"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/human"
 )
@@ -91,7 +92,7 @@ func benchTarget(ctx context.Context, a *app.App, p benchArgs, t *shard.Topology
 	options := clientserver.Options{Topology: t, Log: a.Err, Host: "127.0.0.1"}
 	options.Connect = func(clienthook.Hook, client.Options) (clientserver.Bank, error) {
 		c, release, err := bank.Client(ctx, 0)
-		return loadClient{c, release}, err
+		return loadClient{opsclient.Wrap(c), release}, err
 	}
 	listener, err := options.Listen()
 	if err != nil {
@@ -106,7 +107,7 @@ func benchTarget(ctx context.Context, a *app.App, p benchArgs, t *shard.Topology
 
 // loadClient is a client with the workload's deadline and name cache.
 type loadClient struct {
-	*client.Client
+	*opsclient.Client
 	release func() error
 }
 

@@ -10,11 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -61,7 +63,7 @@ func NewAuditCmd(a *app.App) *cobra.Command {
 		})
 	cmd.Example = "  raftbank audit\n  raftbank audit --at 2026-12-31 --accounts closing.csv"
 	cmd.Flags().StringVar(&at, "at", "", "close the books"+app.AtUsage)
-	cmd.Flags().DurationVar(&wait, "wait", client.DefaultAuditWait, "with --at, give up after waiting `DURATION` for a cluster")
+	cmd.Flags().DurationVar(&wait, "wait", api.DefaultAuditWait, "with --at, give up after waiting `DURATION` for a cluster")
 	cmd.Flags().StringVar(&books, "accounts", "", "write every account's balance at the cut to a new `FILE`: a workbook if its name ends in .xlsx, otherwise CSV; with -, write CSV to stdout and the totals to stderr")
 	return cmd
 }
@@ -114,7 +116,7 @@ func checkFailure(e *client.Error) error {
 
 // runCheck prints the conservation check.
 func runCheck(ctx context.Context, a *app.App) error {
-	v, err := app.Ask(ctx, a, func(c app.Backend) (client.Check, error) { return c.CheckConservation(ctx) })
+	v, err := app.Ask(ctx, a, func(c app.Backend) (opsapi.Check, error) { return c.CheckConservation(ctx) })
 	if err != nil {
 		return a.Answer(&v, &v.Error, err, nil)
 	}
@@ -125,7 +127,7 @@ func runCheck(ctx context.Context, a *app.App) error {
 }
 
 // checkTable prints one row per cluster in the table format, and otherwise one per replica.
-func checkTable(a *app.App, w io.Writer, v client.Check) {
+func checkTable(a *app.App, w io.Writer, v opsapi.Check) {
 	t := bankTotal{ok: v.OK, total: v.Total, expected: v.Expected, note: v.Note, moving: "No money is in transit."}
 	t.lead(a.Topology, v.Totals)
 	var rows [][]string
@@ -171,7 +173,7 @@ func checkTable(a *app.App, w io.Writer, v client.Check) {
 // lead chooses the currency of the table's totals, which is normally the currency of the founding
 // accounts. If the bank has no founding accounts, and their currency is unnamed and unused, lead
 // chooses the first currency in totals.
-func (t *bankTotal) lead(bank *shard.Topology, totals []client.Total) {
+func (t *bankTotal) lead(bank *shard.Topology, totals []api.Total) {
 	t.currency = bank.Currency.String()
 	if bank.Empty() && t.currency == "" && len(totals) > 0 && totals[0].Currency != "" {
 		first := totals[0]
@@ -188,19 +190,19 @@ func difference(a, b string) string {
 }
 
 // totalIn returns the total in one currency, with decimal amounts.
-func totalIn(a *app.App, totals []client.Total, currency string) client.Total {
+func totalIn(a *app.App, totals []api.Total, currency string) api.Total {
 	for _, t := range totals {
 		if t.Currency == currency {
 			t.Customers, t.Bank = a.Decimals(t.Customers, client.Currency(currency)), a.Decimals(t.Bank, client.Currency(currency))
 			return t
 		}
 	}
-	return client.Total{}
+	return api.Total{}
 }
 
 // otherTotals prints what customers hold in the currencies that the table omits. It also names the
 // table's currency, leading, unless that is the currency of the founding accounts.
-func otherTotals(a *app.App, w io.Writer, totals []client.Total, leading string) {
+func otherTotals(a *app.App, w io.Writer, totals []api.Total, leading string) {
 	if leading != a.Topology.Currency.String() {
 		_, _ = fmt.Fprintf(w, "  these amounts are in %s\n", leading)
 	}
@@ -248,7 +250,7 @@ func runAudit(ctx context.Context, a *app.App, books string) error {
 
 // accountsIn returns how many customer accounts the clusters have in a currency. It returns "" if a
 // cluster has several currencies and its server is too old to count them separately.
-func accountsIn(currency string, shards ...client.ShardAudit) string {
+func accountsIn(currency string, shards ...api.ShardAudit) string {
 	var n uint64
 	for _, s := range shards {
 		switch {

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
@@ -23,7 +24,7 @@ func newCheckIDsCmd(a *app.App) *cobra.Command {
 			"continue, which takes long on a large bank.\n\n"+
 			"Exit codes: 0 the check is complete, whether or not it lists ids, 4 a cluster did not answer.",
 		func(ctx context.Context, _ []string) error {
-			v, err := app.Ask(ctx, a, func(c app.Backend) (client.IDCheck, error) { return c.CheckIDs(ctx) })
+			v, err := app.Ask(ctx, a, func(c app.Backend) (opsapi.IDCheck, error) { return c.CheckIDs(ctx) })
 			if err != nil {
 				return a.Answer(&v, &v.Error, err, nil)
 			}
@@ -35,7 +36,7 @@ func newCheckIDsCmd(a *app.App) *cobra.Command {
 }
 
 // reusedIDsTable prints one row per id, and the warning.
-func reusedIDsTable(a *app.App, w io.Writer, v client.IDCheck) {
+func reusedIDsTable(a *app.App, w io.Writer, v opsapi.IDCheck) {
 	if len(v.Reused) == 0 && a.Format == output.Table {
 		_, _ = fmt.Fprintf(w, "  no id has paid more than once (payments checked: %s)\n", human.Count(v.Payments))
 		return

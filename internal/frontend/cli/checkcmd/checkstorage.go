@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -45,14 +45,14 @@ func newCheckStorageCmd(a *app.App) *cobra.Command {
 }
 
 // StorageProgress returns a function that shows how far the slowest server is.
-func StorageProgress(a *app.App) func(client.StorageCheck) {
+func StorageProgress(a *app.App) func(opsapi.StorageCheck) {
 	noted := a.Now()
-	return func(v client.StorageCheck) {
+	return func(v opsapi.StorageCheck) {
 		percent, damaged := 100, 0
 		var running []int
 		for _, s := range v.Servers {
 			damaged += s.DamagedBlocks
-			if s.Result == client.StorageChecking {
+			if s.Result == opsapi.StorageChecking {
 				percent = min(percent, s.Percent)
 				running = append(running, s.Server)
 			}
@@ -70,7 +70,7 @@ func StorageProgress(a *app.App) func(client.StorageCheck) {
 }
 
 // StorageTable prints one row per server. In the table format, the notes follow the table.
-func StorageTable(a *app.App, w io.Writer, v client.StorageCheck) {
+func StorageTable(a *app.App, w io.Writer, v opsapi.StorageCheck) {
 	const columns = "cluster >server result #repaired_blocks #damaged_blocks"
 	var rows [][]string
 	var notes string

@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/files/payfile"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // overviewRows is how many rows of each cluster the table format shows by default, so that three
@@ -43,7 +44,7 @@ func (s *datastoreScope) parse(word string) error {
 
 // NewDatastoreCmd builds the command datastore.
 func NewDatastoreCmd(a *app.App) *cobra.Command {
-	var q client.DatastoreQuery
+	var q opsapi.DatastoreQuery
 	var scope datastoreScope
 	var all bool
 	var cmd *cobra.Command
@@ -86,9 +87,9 @@ func NewDatastoreCmd(a *app.App) *cobra.Command {
 }
 
 // runDatastore prints the committed rows of the servers in scope.
-func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q client.DatastoreQuery) error {
+func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q opsapi.DatastoreQuery) error {
 	server := scope.server
-	var v client.Datastore
+	var v opsapi.Datastore
 	var err error
 	if server != 0 {
 		err = a.KnownServer(ctx, server)
@@ -119,13 +120,13 @@ func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q clien
 		if err != nil {
 			return err
 		}
-		anyUp := slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up })
+		anyUp := slices.ContainsFunc(newest.Servers, func(s opsapi.ServerDatastore) bool { return s.Up })
 		if !anyUp && app.IsRejected(newest.Error) && !a.Format.IsJSON() {
 			return newest.Error
 		}
 		if scope.cluster != 0 {
 			v.Error = nil // it may be about another cluster
-			newest.Servers = slices.DeleteFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Shard != scope.cluster })
+			newest.Servers = slices.DeleteFunc(newest.Servers, func(s opsapi.ServerDatastore) bool { return s.Shard != scope.cluster })
 			if len(newest.Servers) == 0 {
 				return exit.Usagef("this bank has no cluster C%d", scope.cluster).Hint("to list its clusters, run: raftbank status")
 			}
@@ -152,9 +153,9 @@ func runDatastore(ctx context.Context, a *app.App, scope datastoreScope, q clien
 }
 
 // silentCluster returns an error if none of a cluster's servers has answered in full.
-func silentCluster(servers []client.ServerDatastore) error {
+func silentCluster(servers []opsapi.ServerDatastore) error {
 	for _, s := range servers {
-		if !slices.ContainsFunc(servers, func(other client.ServerDatastore) bool { return other.Up && other.Shard == s.Shard }) {
+		if !slices.ContainsFunc(servers, func(other opsapi.ServerDatastore) bool { return other.Up && other.Shard == s.Shard }) {
 			return app.CoverageError(client.Coverage{Silent: []string{s.Cluster}})
 		}
 	}

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/client"
+	"raftbank/api"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -33,14 +34,14 @@ const (
 // chooses the rows from the longest history, and then asks every server for the same positions.
 type comparison struct {
 	bank    app.Backend
-	query   client.DatastoreQuery    // its limit does not count rows of text
-	servers []client.ServerDatastore // the newest page of each
+	query   opsapi.DatastoreQuery    // its limit does not count rows of text
+	servers []opsapi.ServerDatastore // the newest page of each
 
 	// Set by plan.
-	pages    []rowRange     // newest first
-	newest   []client.Entry // the rows of pages[0]
-	rows     int            // in all pages, without rows of text
-	hasOlder bool           // there may be rows before the pages
+	pages    []rowRange  // newest first
+	newest   []api.Entry // the rows of pages[0]
+	rows     int         // in all pages, without rows of text
+	hasOlder bool        // there may be rows before the pages
 
 	// Set by compare.
 	behind, silent map[int]bool // by server
@@ -62,14 +63,14 @@ func tablePageLimit(limit int) int {
 }
 
 // longest returns the newest page of the server that has applied the most.
-func (c *comparison) longest() client.ServerDatastore {
-	rank := func(s client.ServerDatastore) uint64 {
+func (c *comparison) longest() opsapi.ServerDatastore {
+	rank := func(s opsapi.ServerDatastore) uint64 {
 		if !s.Up {
 			return 0
 		}
 		return 1 + endOfRows(s)
 	}
-	return slices.MaxFunc(c.servers, func(a, b client.ServerDatastore) int { return cmp.Compare(rank(a), rank(b)) })
+	return slices.MaxFunc(c.servers, func(a, b opsapi.ServerDatastore) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
 // plan reads the longest history backwards until it has enough rows, and divides them into pages.
@@ -83,7 +84,7 @@ func (c *comparison) plan(ctx context.Context) (err error) {
 	q.Limit = tablePageLimit(q.Limit)
 	for page := c.longest(); page.Up; {
 		left := c.addPage(page.Entries)
-		c.hasOlder = page.Next != 0 || slices.ContainsFunc(left, func(x client.Entry) bool { return !isText(x) })
+		c.hasOlder = page.Next != 0 || slices.ContainsFunc(left, func(x api.Entry) bool { return !isText(x) })
 		if c.isFull() || page.Next == 0 || len(page.Entries) < q.Limit {
 			break
 		}
@@ -102,7 +103,7 @@ func (c *comparison) plan(ctx context.Context) (err error) {
 func (c *comparison) isFull() bool { return c.query.Limit != 0 && c.rows == c.query.Limit }
 
 // addPage takes the newest entries up to the limit, and returns the others. A page never begins with text.
-func (c *comparison) addPage(entries []client.Entry) (left []client.Entry) {
+func (c *comparison) addPage(entries []api.Entry) (left []api.Entry) {
 	first := len(entries)
 	for i, x := range slices.Backward(entries) {
 		if !isText(x) && !c.isFull() {
@@ -120,9 +121,9 @@ func (c *comparison) addPage(entries []client.Entry) (left []client.Entry) {
 }
 
 // compare returns the rows of a page as most servers have them, and by position a mark for each server.
-func (c *comparison) compare(ctx context.Context, r rowRange) (entries []client.Entry, marks map[uint64][]string) {
-	var pages []client.ServerDatastore
-	versions := map[uint64][]client.Entry{}
+func (c *comparison) compare(ctx context.Context, r rowRange) (entries []api.Entry, marks map[uint64][]string) {
+	var pages []opsapi.ServerDatastore
+	versions := map[uint64][]api.Entry{}
 	for _, s := range c.servers {
 		page := c.read(ctx, s.Server, r)
 		pages = append(pages, page)
@@ -151,7 +152,7 @@ func (c *comparison) compare(ctx context.Context, r rowRange) (entries []client.
 }
 
 // read returns what a server has of a page. A server that has failed once is not asked again.
-func (c *comparison) read(ctx context.Context, server int, r rowRange) client.ServerDatastore {
+func (c *comparison) read(ctx context.Context, server int, r rowRange) opsapi.ServerDatastore {
 	q := c.query
 	q.Before, q.Limit = r.end, r.matches
 	for !c.silent[server] {
@@ -166,11 +167,11 @@ func (c *comparison) read(ctx context.Context, server int, r rowRange) client.Se
 			time.Sleep(catchUpPause)
 		}
 	}
-	return client.ServerDatastore{Server: server}
+	return opsapi.ServerDatastore{Server: server}
 }
 
-func markOf(page client.ServerDatastore, x client.Entry) string {
-	i, found := slices.BinarySearchFunc(page.Entries, x.Row, func(own client.Entry, row uint64) int { return cmp.Compare(own.Row, row) })
+func markOf(page opsapi.ServerDatastore, x api.Entry) string {
+	i, found := slices.BinarySearchFunc(page.Entries, x.Row, func(own api.Entry, row uint64) int { return cmp.Compare(own.Row, row) })
 	switch {
 	case !page.Up:
 		return markDown
@@ -185,15 +186,15 @@ func markOf(page client.ServerDatastore, x client.Entry) string {
 }
 
 // sameRow ignores text, which a server that is behind may not have erased yet.
-func sameRow(a, b client.Entry) bool {
-	content := func(x client.Entry) [8]string {
+func sameRow(a, b api.Entry) bool {
+	content := func(x api.Entry) [8]string {
 		return [...]string{x.Kind, x.ID, x.From, x.To, x.Amount, x.Currency, x.Outcome, x.Reason}
 	}
 	return a.Index == b.Index && a.Term == b.Term && content(a) == content(b)
 }
 
-func mostCommon(versions []client.Entry) client.Entry {
-	count := func(x client.Entry) (n int) {
+func mostCommon(versions []api.Entry) api.Entry {
+	count := func(x api.Entry) (n int) {
 		for _, other := range versions {
 			if sameRow(x, other) {
 				n++
@@ -201,7 +202,7 @@ func mostCommon(versions []client.Entry) client.Entry {
 		}
 		return n
 	}
-	return slices.MaxFunc(versions, func(a, b client.Entry) int { return cmp.Compare(count(a), count(b)) })
+	return slices.MaxFunc(versions, func(a, b api.Entry) int { return cmp.Compare(count(a), count(b)) })
 }
 
 // verdict says whether the servers agree on the pages that have been compared.
@@ -237,7 +238,7 @@ func (c *comparison) verdict() string {
 }
 
 // endOfRows returns the position after a server's newest row.
-func endOfRows(s client.ServerDatastore) uint64 {
+func endOfRows(s opsapi.ServerDatastore) uint64 {
 	if len(s.Entries) == 0 {
 		return 0
 	}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // datastorePageRows is how many rows of one server are in memory at a time.
@@ -26,7 +26,7 @@ func pageLimit(limit, read int) int {
 // Servers return rows newest first, but datastore prints them oldest first. Without a filter the
 // page boundaries follow from the row numbers. With --account they are found by reading the pages
 // once more, which keeps the rows out of memory and off the disk.
-func planPages(ctx context.Context, c app.Backend, s *client.ServerDatastore, q client.DatastoreQuery) (pages []client.DatastoreQuery, rows int, err error) {
+func planPages(ctx context.Context, c app.Backend, s *opsapi.ServerDatastore, q opsapi.DatastoreQuery) (pages []opsapi.DatastoreQuery, rows int, err error) {
 	limit, rows := q.Limit, len(s.Entries)
 	for more := rows == datastorePageRows; more && s.Up && s.Next != 0 && pageLimit(limit, rows) > 0; {
 		q.Before, q.Limit = s.Next, pageLimit(limit, rows)
@@ -55,10 +55,10 @@ func planPages(ctx context.Context, c app.Backend, s *client.ServerDatastore, q 
 }
 
 // readPage reads one whole page from one server.
-func readPage(ctx context.Context, c app.Backend, server int, q client.DatastoreQuery) (client.ServerDatastore, error) {
+func readPage(ctx context.Context, c app.Backend, server int, q opsapi.DatastoreQuery) (opsapi.ServerDatastore, error) {
 	v, err := c.Datastore(ctx, server, q)
 	if err != nil {
-		return client.ServerDatastore{}, err
+		return opsapi.ServerDatastore{}, err
 	}
 	if page := v.Servers[0]; !page.Up {
 		return page, errors.New(page.Note)

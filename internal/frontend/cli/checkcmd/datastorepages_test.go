@@ -11,12 +11,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/checkcmd"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -37,10 +39,10 @@ func (b *pagedBank) call() error {
 	return nil
 }
 
-func (b *pagedBank) Datastore(ctx context.Context, server int, q client.DatastoreQuery) (client.Datastore, error) {
+func (b *pagedBank) Datastore(ctx context.Context, server int, q opsapi.DatastoreQuery) (opsapi.Datastore, error) {
 	b.unbounded = b.unbounded || q.Limit == 0 || q.Limit > checkcmd.DatastorePageRows
 	if err := b.call(); err != nil {
-		return client.Datastore{}, err
+		return opsapi.Datastore{}, err
 	}
 	return b.Backend.Datastore(ctx, server, q)
 }
@@ -63,8 +65,8 @@ func (b *pagedBank) run(t *testing.T, line string) int {
 // longHistory is a bank whose server 1 has 9,000 rows, of which two thirds involve account 1.
 type longHistory struct{ *clitest.MemBank }
 
-func (longHistory) Datastore(_ context.Context, _ int, q client.DatastoreQuery) (client.Datastore, error) {
-	s := client.ServerDatastore{Server: 1, Shard: 1, Cluster: "C1", Up: true, Entries: []client.Entry{}}
+func (longHistory) Datastore(_ context.Context, _ int, q opsapi.DatastoreQuery) (opsapi.Datastore, error) {
+	s := opsapi.ServerDatastore{Server: 1, Shard: 1, Cluster: "C1", Up: true, Entries: []api.Entry{}}
 	end := uint64(9000)
 	if q.Before != 0 {
 		end = q.Before
@@ -78,12 +80,12 @@ func (longHistory) Datastore(_ context.Context, _ int, q client.DatastoreQuery) 
 			break
 		}
 		if from := fmt.Sprint(1 + row%3/2); q.Account == "" || q.Account == from {
-			s.Entries = append(s.Entries, client.Entry{Row: row - 1, Index: row - 1, From: from, To: "9", Amount: "1"})
+			s.Entries = append(s.Entries, api.Entry{Row: row - 1, Index: row - 1, From: from, To: "9", Amount: "1"})
 			s.Total, s.FirstIndex = s.Total+1, row-1
 		}
 	}
 	slices.Reverse(s.Entries)
-	return client.Datastore{Servers: []client.ServerDatastore{s}}, nil
+	return opsapi.Datastore{Servers: []opsapi.ServerDatastore{s}}, nil
 }
 
 func (longHistory) History(_ context.Context, _ client.Account, o client.HistoryOptions) (client.History, error) {
@@ -92,13 +94,13 @@ func (longHistory) History(_ context.Context, _ client.Account, o client.History
 
 func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 	long := longHistory{clitest.NewMemBank(t)}
-	for flags, q := range map[string]client.DatastoreQuery{
+	for flags, q := range map[string]opsapi.DatastoreQuery{
 		"--all": {}, "--limit 7000": {Limit: 7000}, "--all --from 100": {From: 100},
 		"--all --account 1": {Account: "1"}, "--limit 5000 --account 1": {Limit: 5000, Account: "1"},
 	} {
 		b := &pagedBank{StaysOpen: clitest.StaysOpen{Backend: long}}
 		code := b.run(t, "datastore --server 1 -o json "+flags)
-		var got client.Datastore
+		var got opsapi.Datastore
 		err := json.Unmarshal(b.out.Bytes(), &got)
 		want, _ := long.Datastore(t.Context(), 1, q)
 

@@ -7,15 +7,17 @@ import (
 	"strconv"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/lists"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
 // rowsNote says which of a server's rows are shown, and how to see the rest; "" if all are.
-func rowsNote(s *client.ServerDatastore, shown int) string {
+func rowsNote(s *opsapi.ServerDatastore, shown int) string {
 	switch {
 	case !s.Up && shown == 0:
 		return "down"
@@ -33,7 +35,7 @@ const datastoreColumns = "#index >position #term kind id >from >to #amount outco
 
 // exportServerRows prints one server's rows, oldest first. s is the newest page. It is for
 // all formats but the table.
-func exportServerRows(ctx context.Context, e *app.Export, c app.Backend, s client.ServerDatastore, q client.DatastoreQuery) error {
+func exportServerRows(ctx context.Context, e *app.Export, c app.Backend, s opsapi.ServerDatastore, q opsapi.DatastoreQuery) error {
 	a := e.App
 	older, shown, err := planPages(ctx, c, &s, q)
 	newest := s.Entries
@@ -45,9 +47,9 @@ func exportServerRows(ctx context.Context, e *app.Export, c app.Backend, s clien
 	case note != "":
 		a.Notef("server %d of %s: %s", s.Server, s.Cluster, note)
 	}
-	var held []client.Entry // the last operation of a page, whose text may continue on the next
+	var held []api.Entry // the last operation of a page, whose text may continue on the next
 	for next := uint64(0); len(older) > 0 && err == nil && e.Err == nil; older = older[1:] {
-		var page client.ServerDatastore
+		var page opsapi.ServerDatastore
 		if page, err = readPage(ctx, c, s.Server, older[0]); err != nil {
 			break
 		}
@@ -72,14 +74,14 @@ func exportServerRows(ctx context.Context, e *app.Export, c app.Backend, s clien
 	return nil
 }
 
-func incompleteRows(s client.ServerDatastore, err error) error {
+func incompleteRows(s opsapi.ServerDatastore, err error) error {
 	end := exit.Errorf(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
 	end.Err.Shard, end.Err.Phase, end.Err.Retryable = s.Shard, "read", true
 	return end.Hint("run the command again")
 }
 
 // exportEntries prints one page of a server's rows.
-func exportEntries(ctx context.Context, e *app.Export, c app.Backend, s *client.ServerDatastore, entries []client.Entry) {
+func exportEntries(ctx context.Context, e *app.Export, c app.Backend, s *opsapi.ServerDatastore, entries []api.Entry) {
 	if e.App.Format.IsJSON() {
 		for i := range entries {
 			e.Item(&entries[i])
@@ -92,7 +94,7 @@ func exportEntries(ctx context.Context, e *app.Export, c app.Backend, s *client.
 }
 
 // entryCells returns the cells of some of a server's rows.
-func entryCells(ctx context.Context, e *app.Export, c app.Backend, s *client.ServerDatastore, entries []client.Entry) (rows [][]string) {
+func entryCells(ctx context.Context, e *app.Export, c app.Backend, s *opsapi.ServerDatastore, entries []api.Entry) (rows [][]string) {
 	a := e.App
 	names := accountNames(ctx, c, entries)
 	for i := range entries {
@@ -114,7 +116,7 @@ func entryCells(ctx context.Context, e *app.Export, c app.Backend, s *client.Ser
 }
 
 // accountNames returns the payer and the payee of each row, by name if they have one.
-func accountNames(ctx context.Context, c app.Backend, entries []client.Entry) [][2]string {
+func accountNames(ctx context.Context, c app.Backend, entries []api.Entry) [][2]string {
 	names := make([][2]string, len(entries))
 	var texts []*string
 	for i := range entries {
@@ -126,11 +128,11 @@ func accountNames(ctx context.Context, c app.Backend, entries []client.Entry) []
 }
 
 // isText reports whether a row has only text that belongs to the row above.
-func isText(x client.Entry) bool { return x.Later && x.From == "" }
+func isText(x api.Entry) bool { return x.Later && x.From == "" }
 
 // rowText returns the text of the first row, with its continuation in the rows that follow. A
 // payment's or an account's own text is left out, because its first row has none.
-func rowText(rows []client.Entry) string {
+func rowText(rows []api.Entry) string {
 	text := rows[0].Text
 	if text == "" {
 		return ""

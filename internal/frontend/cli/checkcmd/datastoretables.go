@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -25,7 +27,7 @@ type datastoreTable struct {
 
 // printDatastoreTables prints a table for each cluster, all in one layout, and then says whether each
 // cluster's servers agree. servers has each server's newest page.
-func printDatastoreTables(ctx context.Context, e *app.Export, c app.Backend, servers []client.ServerDatastore, q client.DatastoreQuery) (err error) {
+func printDatastoreTables(ctx context.Context, e *app.Export, c app.Backend, servers []opsapi.ServerDatastore, q opsapi.DatastoreQuery) (err error) {
 	e.Begin()
 	var tables []datastoreTable
 	for _, cluster := range byCluster(servers) {
@@ -54,7 +56,7 @@ func printDatastoreTables(ctx context.Context, e *app.Export, c app.Backend, ser
 }
 
 // byCluster groups servers, which are in the order of their clusters.
-func byCluster(servers []client.ServerDatastore) (clusters [][]client.ServerDatastore) {
+func byCluster(servers []opsapi.ServerDatastore) (clusters [][]opsapi.ServerDatastore) {
 	for i, s := range servers {
 		if i == 0 || s.Shard != servers[i-1].Shard {
 			clusters = append(clusters, nil)
@@ -130,7 +132,7 @@ func (t datastoreTable) heading() string {
 }
 
 // cells returns the table's rows for some entries. marks has those of each entry, by its position.
-func (t datastoreTable) cells(ctx context.Context, entries []client.Entry, marks map[uint64][]string) (rows [][]string) {
+func (t datastoreTable) cells(ctx context.Context, entries []api.Entry, marks map[uint64][]string) (rows [][]string) {
 	names := accountNames(ctx, t.bank, entries)
 	for i, x := range entries {
 		if isText(x) {

@@ -11,11 +11,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/checkcmd"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -28,9 +28,9 @@ type oddServer struct {
 	wrongRow  uint64    // it has another amount in this row; 0 means none
 }
 
-func (b oddServer) Datastore(ctx context.Context, server int, q client.DatastoreQuery) (client.Datastore, error) {
+func (b oddServer) Datastore(ctx context.Context, server int, q opsapi.DatastoreQuery) (opsapi.Datastore, error) {
 	v, err := b.Backend.Datastore(ctx, server, q)
-	i := slices.IndexFunc(v.Servers, func(s client.ServerDatastore) bool { return s.Server == b.server })
+	i := slices.IndexFunc(v.Servers, func(s opsapi.ServerDatastore) bool { return s.Server == b.server })
 	if i < 0 {
 		return v, err
 	}
@@ -80,7 +80,7 @@ func transfersOn(screen string) (rows []string) {
 
 // rowsOfC1 returns the length of the history of C1.
 func rowsOfC1(t *testing.T, b app.Backend) uint64 {
-	v, err := b.Datastore(t.Context(), 1, client.DatastoreQuery{Limit: 1})
+	v, err := b.Datastore(t.Context(), 1, opsapi.DatastoreQuery{Limit: 1})
 	require.NoError(t, err)
 	return v.Servers[0].Total
 }

@@ -6,23 +6,24 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/client"
+	"raftbank/api"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/checkcmd"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
 // revokedAtPageEnd has a revocation whose second row is the first of the newest page.
 type revokedAtPageEnd struct{ app.Backend }
 
-func (revokedAtPageEnd) Datastore(_ context.Context, _ int, q client.DatastoreQuery) (client.Datastore, error) {
-	rows := make([]client.Entry, 1+checkcmd.DatastorePageRows)
-	rows[0] = client.Entry{Kind: "revoke", Text: `all tokens of "sh`, TimeNs: 86400e9}
-	rows[1] = client.Entry{Kind: "revoke", Text: `op"`, Later: true}
-	rows[2] = client.Entry{Kind: "chart", Text: "time zone"}
-	rows[3] = client.Entry{Kind: "chart", Text: "Europe/Berlin", Later: true}
-	rows[4] = client.Entry{Kind: "intra", From: "1"}
-	rows[5] = client.Entry{Kind: "intra", Text: "an encoded reference", Later: true}
+func (revokedAtPageEnd) Datastore(_ context.Context, _ int, q opsapi.DatastoreQuery) (opsapi.Datastore, error) {
+	rows := make([]api.Entry, 1+checkcmd.DatastorePageRows)
+	rows[0] = api.Entry{Kind: "revoke", Text: `all tokens of "sh`, TimeNs: 86400e9}
+	rows[1] = api.Entry{Kind: "revoke", Text: `op"`, Later: true}
+	rows[2] = api.Entry{Kind: "chart", Text: "time zone"}
+	rows[3] = api.Entry{Kind: "chart", Text: "Europe/Berlin", Later: true}
+	rows[4] = api.Entry{Kind: "intra", From: "1"}
+	rows[5] = api.Entry{Kind: "intra", Text: "an encoded reference", Later: true}
 	for i := range rows {
 		rows[i].Row = uint64(i)
 	}
@@ -30,9 +31,9 @@ func (revokedAtPageEnd) Datastore(_ context.Context, _ int, q client.DatastoreQu
 		rows = rows[:q.Before]
 	}
 	first := max(len(rows)-q.Limit, 0)
-	s := client.ServerDatastore{Server: 1, Shard: 1, Cluster: "C1", Up: true, Entries: rows[first:],
+	s := opsapi.ServerDatastore{Server: 1, Shard: 1, Cluster: "C1", Up: true, Entries: rows[first:],
 		Total: uint64(len(rows)), Truncated: uint64(first), Next: uint64(first)}
-	return client.Datastore{Servers: []client.ServerDatastore{s}}, nil
+	return opsapi.Datastore{Servers: []opsapi.ServerDatastore{s}}, nil
 }
 
 func TestDatastoreHasWholeTextsAndTimes(t *testing.T) {

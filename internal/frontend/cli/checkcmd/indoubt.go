@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -23,7 +24,7 @@ func NewInDoubtCmd(a *app.App) *cobra.Command {
 			"finish automatically within seconds, provided that every cluster involved has a majority of its servers "+
 			"running.",
 		func(ctx context.Context, _ []string) error {
-			v, err := app.Ask(ctx, a, func(c app.Backend) (client.InDoubt, error) {
+			v, err := app.Ask(ctx, a, func(c app.Backend) (opsapi.InDoubt, error) {
 				v, err := c.InDoubt(ctx)
 				for i := range v.Transfers {
 					numbersToNames(ctx, c, &v.Transfers[i].From, &v.Transfers[i].To)
@@ -47,7 +48,7 @@ func NewInDoubtCmd(a *app.App) *cobra.Command {
 		})
 }
 
-func inDoubtTable(a *app.App, w io.Writer, v client.InDoubt) {
+func inDoubtTable(a *app.App, w io.Writer, v opsapi.InDoubt) {
 	confirmed := tellUnconfirmed(a, v)
 	if len(v.Transfers) == 0 && a.Format == output.Table {
 		if v.Error == nil && confirmed {
@@ -68,7 +69,7 @@ func inDoubtTable(a *app.App, w io.Writer, v client.InDoubt) {
 
 // tellUnconfirmed prints a note for each cluster whose list is missing, possibly stale or
 // truncated. It reports whether every cluster's leader confirmed its list.
-func tellUnconfirmed(a *app.App, v client.InDoubt) (confirmed bool) {
+func tellUnconfirmed(a *app.App, v opsapi.InDoubt) (confirmed bool) {
 	confirmed = true
 	rows := map[int]int{}
 	for _, t := range v.Transfers {

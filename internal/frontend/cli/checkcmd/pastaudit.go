@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
@@ -54,7 +55,7 @@ const inTransitShown = 20
 // pastAuditTable prints a row for each cluster and currency, and the sums.
 func pastAuditTable(a *app.App, w io.Writer, v *client.PastAudit) {
 	var rows [][]string
-	add := func(cluster string, totals []client.PastTotal) {
+	add := func(cluster string, totals []api.PastTotal) {
 		for _, t := range totals {
 			money := func(n string) string { return a.Decimals(n, client.Currency(t.Currency)) }
 			rows = append(rows, []string{cluster, t.Currency, fmt.Sprint(t.Accounts), money(t.Customers), money(t.Bank), money(t.InTransit)})

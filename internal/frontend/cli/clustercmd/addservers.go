@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 )
@@ -146,10 +147,10 @@ func (p *addPrepare) save(ctx context.Context, path string) (addition deploy.Add
 
 // mayAddServers returns nil if the bank can be restarted with more servers now, and otherwise an
 // error that says why not.
-func mayAddServers(status *client.Status, configured *shard.Topology) error {
+func mayAddServers(status *opsapi.Status, configured *shard.Topology) error {
 	u := status.Upgrade()
 	pending := status.PendingWarnings()
-	damaged := slices.ContainsFunc(status.Shards, func(c client.ShardStatus) bool {
+	damaged := slices.ContainsFunc(status.Shards, func(c opsapi.ShardStatus) bool {
 		return len(c.AwaitingRepair())+len(c.UnsafeToRestart()) > 0
 	})
 	switch {

@@ -7,22 +7,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/deploy"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // runningCluster returns the status of one cluster whose servers all answer.
-func runningCluster(servers int, pending ...int) client.Status {
-	c := client.ShardStatus{Cluster: "C1", Leader: new(1)}
+func runningCluster(servers int, pending ...int) opsapi.Status {
+	c := opsapi.ShardStatus{Cluster: "C1", Leader: new(1)}
 	for n := 1; n <= servers; n++ {
-		c.Servers = append(c.Servers, client.ServerStatus{
+		c.Servers = append(c.Servers, opsapi.ServerStatus{
 			Server: n, Addr: fmt.Sprintf("m%d:1", n), Up: true, Role: "follower", Leader: c.Leader, Applied: 9, Pending: pending,
 			Level: ledger.Level, MaxLevel: ledger.Level, DecimalsRecorded: true,
 		})
 	}
 	c.Servers[0].Role = "leader"
-	return client.Status{Shards: []client.ShardStatus{c}}
+	return opsapi.Status{Shards: []opsapi.ShardStatus{c}}
 }
 
 func TestOnlyVotersCountAsSpare(t *testing.T) {
@@ -45,12 +45,12 @@ func TestOnlyVotersCountAsSpare(t *testing.T) {
 }
 
 func TestBanksThatMayNotAddServers(t *testing.T) {
-	for want, change := range map[string]func(*client.ServerStatus){
-		"<nil>":              func(*client.ServerStatus) {},
-		"is upgraded":        func(s *client.ServerStatus) { s.Level = ledger.LevelControls - 1 },
-		"without an answer":  func(s *client.ServerStatus) { s.Up = false },
-		"add-servers finish": func(s *client.ServerStatus) { s.Pending = []int{2} },
-		"damaged":            func(s *client.ServerStatus) { s.Storage = &client.StorageStatus{RestartUnsafe: true} },
+	for want, change := range map[string]func(*opsapi.ServerStatus){
+		"<nil>":              func(*opsapi.ServerStatus) {},
+		"is upgraded":        func(s *opsapi.ServerStatus) { s.Level = ledger.LevelControls - 1 },
+		"without an answer":  func(s *opsapi.ServerStatus) { s.Up = false },
+		"add-servers finish": func(s *opsapi.ServerStatus) { s.Pending = []int{2} },
+		"damaged":            func(s *opsapi.ServerStatus) { s.Storage = &opsapi.StorageStatus{RestartUnsafe: true} },
 	} {
 		v := runningCluster(1)
 		change(&v.Shards[0].Servers[0])

@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // addFinish is one run of add-servers finish. The clusters' memberships are its only state.
@@ -80,7 +81,7 @@ func (f *addFinish) run(ctx context.Context, _ []string) error {
 }
 
 // await takes steps until every added server votes, and returns the status that shows it.
-func (f *addFinish) await(ctx context.Context) (client.Status, error) {
+func (f *addFinish) await(ctx context.Context) (opsapi.Status, error) {
 	last := ""
 	for {
 		status, err := f.client.Status(ctx)
@@ -109,7 +110,7 @@ func (f *addFinish) await(ctx context.Context) (client.Status, error) {
 
 // step advances the first cluster that is not finished, and returns what that cluster is waiting
 // for. It returns "" if all clusters are finished.
-func (f *addFinish) step(ctx context.Context, status *client.Status) (string, error) {
+func (f *addFinish) step(ctx context.Context, status *opsapi.Status) (string, error) {
 	if status.Error != nil && status.Error.Code == client.CodeUnauthorised {
 		return "", status.Error
 	}
@@ -127,7 +128,7 @@ func (f *addFinish) step(ctx context.Context, status *client.Status) (string, er
 			return "waiting for a leader of " + c.Cluster, nil
 		case len(c.Pending()) > 0:
 			return f.advance(ctx, status, c.Pending())
-		case slices.ContainsFunc(c.Servers, func(s client.ServerStatus) bool { return len(s.Pending) > 0 }):
+		case slices.ContainsFunc(c.Servers, func(s opsapi.ServerStatus) bool { return len(s.Pending) > 0 }):
 			return "waiting for all servers of " + c.Cluster + " to apply the change", nil
 		}
 		for i := range c.Servers {
@@ -146,8 +147,8 @@ func (f *addFinish) isAdded(server int) bool {
 // replaceIfEmpty sends a replacement request for a voter that runs but does not serve. If its
 // directory is empty, the leader removes it, which makes it pending again. A server that is only
 // starting stays.
-func (f *addFinish) replaceIfEmpty(ctx context.Context, s *client.ServerStatus) (string, error) {
-	_, err := f.client.Replace(ctx, client.ReplaceRequest{Server: s.Server, Attempt: f.attempt})
+func (f *addFinish) replaceIfEmpty(ctx context.Context, s *opsapi.ServerStatus) (string, error) {
+	_, err := f.client.Replace(ctx, opsapi.ReplaceRequest{Server: s.Server, Attempt: f.attempt})
 	if errors.Is(err, client.ErrRefused) && !isActiveVoter(ctx, f.client, s.Server) {
 		return "", err
 	}
@@ -155,10 +156,10 @@ func (f *addFinish) replaceIfEmpty(ctx context.Context, s *client.ServerStatus) 
 }
 
 // advance takes one step for each pending server of a cluster.
-func (f *addFinish) advance(ctx context.Context, status *client.Status, pending []int) (string, error) {
+func (f *addFinish) advance(ctx context.Context, status *opsapi.Status, pending []int) (string, error) {
 	var texts []string
 	for _, n := range pending {
-		r, err := f.client.Replace(ctx, client.ReplaceRequest{Server: n, Attempt: f.attempt})
+		r, err := f.client.Replace(ctx, opsapi.ReplaceRequest{Server: n, Attempt: f.attempt})
 		var e *client.Error
 		switch {
 		case errors.As(err, &e) && e.Retryable:
@@ -172,7 +173,7 @@ func (f *addFinish) advance(ctx context.Context, status *client.Status, pending 
 			}
 		}
 		text := phaseText(r)
-		if r.Phase == client.ReplaceRemoved { // the server is new, so "removed" would mislead
+		if r.Phase == opsapi.ReplaceRemoved { // the server is new, so "removed" would mislead
 			text = "waiting for it to start and join"
 		}
 		texts = append(texts, fmt.Sprintf("server %d: %s", n, cmp.Or(r.Obstacle, text)))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/config"
@@ -21,6 +22,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/network/resolver"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/platform"
 )
 
@@ -133,8 +135,8 @@ func runGrow(ctx context.Context, a *app.App, g growArgs) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(status.Shards, func(s client.ShardStatus) bool {
-		return slices.ContainsFunc(s.Servers, func(s client.ServerStatus) bool { return s.Up })
+	if !slices.ContainsFunc(status.Shards, func(s opsapi.ShardStatus) bool {
+		return slices.ContainsFunc(s.Servers, func(s opsapi.ServerStatus) bool { return s.Up })
 	}) {
 		return a.NoServerAtAll(status.Error)
 	}
@@ -382,12 +384,12 @@ func (r *growRun) cancel(ctx context.Context, request deploy.SplitRequest) (err 
 	splits, happened := r.file.Splits(), r.client.Topology().Splits()
 	if last := len(splits) - 1; last >= 0 && (last >= len(happened) || !splits[last].Same(happened[last])) {
 		s := splits[last]
-		if v.Stage != client.GrowCancelled {
+		if v.Stage != api.GrowCancelled {
 			if request.Parent != 0 && request.Parent != s.Parent {
 				return exit.Errorf(client.CodeRefused, "%s is not being split; the configuration is prepared for a split of %s", request.Parent, s.Parent).
 					Hint("discard that with: raftbank grow --cancel")
 			}
-			v.Split, v.Stage = deploy.ToClient(s), client.GrowCancelled
+			v.Split, v.Stage = deploy.ToClient(s), api.GrowCancelled
 		}
 		if err := deploy.RemoveSplit(a.ConfigPath, s); err != nil {
 			a.Tellf("Cannot remove %s from %s: %v. Remove its [[cluster]] and its servers by hand.", s.Child, a.ConfigPath, err)

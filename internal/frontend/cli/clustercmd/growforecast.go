@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
@@ -12,10 +13,10 @@ import (
 
 // capacityChange returns the forecast change of capacity in percent. It rounds to a multiple of 5,
 // because the forecast is only an estimate.
-func capacityChange(s *client.SplitForecast) int { return 5 * int(math.Round(20*(s.Capacity-1))) }
+func capacityChange(s *api.SplitForecast) int { return 5 * int(math.Round(20*(s.Capacity-1))) }
 
 // forecastCells returns the last two columns of the list of clusters. s may be nil.
-func forecastCells(s *client.SplitForecast, format output.Format) []string {
+func forecastCells(s *api.SplitForecast, format output.Format) []string {
 	switch {
 	case s == nil && format == output.Table:
 		return []string{"", "cannot tell"}

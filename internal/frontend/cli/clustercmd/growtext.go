@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
@@ -102,7 +103,7 @@ func (r *growRun) tellInstructions(ctx context.Context, n deploy.NewServers) {
 // growProgress reports the stages of a split.
 type growProgress struct {
 	app     *app.App
-	stage   client.GrowStage
+	stage   api.GrowStage
 	last    string // the latest status
 	printed time.Time
 	moved   bool // the split can no longer be cancelled
@@ -112,9 +113,9 @@ type growProgress struct {
 const progressEvery = 5 * time.Second
 
 func (p *growProgress) show(g client.Growth) {
-	p.moved = p.moved || g.Stage == client.GrowHandover || g.Stage == client.GrowAnnouncing
+	p.moved = p.moved || g.Stage == api.GrowHandover || g.Stage == api.GrowAnnouncing
 	text := stageText(g)
-	if text == p.last || g.Stage == client.GrowDone || g.AlreadyDone {
+	if text == p.last || g.Stage == api.GrowDone || g.AlreadyDone {
 		return
 	}
 	p.last = text
@@ -127,7 +128,7 @@ func (p *growProgress) show(g client.Growth) {
 	}
 }
 
-func fetchesCheckpoint(l client.LearnerStatus) bool { return l.Phase == serverapi.LearnerStreaming }
+func fetchesCheckpoint(l api.LearnerStatus) bool { return l.Phase == serverapi.LearnerStreaming }
 
 // stageText says how far a split is.
 func stageText(g client.Growth) string {
@@ -135,15 +136,15 @@ func stageText(g client.Growth) string {
 	switch {
 	case g.Waiting != "":
 		return "waiting for " + g.Waiting
-	case g.Stage == client.GrowPlanned:
+	case g.Stage == api.GrowPlanned:
 		return "the split is planned"
-	case g.Stage == client.GrowCopying && slices.ContainsFunc(g.Learners, fetchesCheckpoint):
+	case g.Stage == api.GrowCopying && slices.ContainsFunc(g.Learners, fetchesCheckpoint):
 		return fmt.Sprintf("the new servers are copying the data of %s: %d%%", parent, g.Percent)
-	case g.Stage == client.GrowCopying:
+	case g.Stage == api.GrowCopying:
 		return fmt.Sprintf("the new servers are catching up with the log of %s: %d%%", parent, g.Percent)
-	case g.Stage == client.GrowHandover:
+	case g.Stage == api.GrowHandover:
 		return fmt.Sprintf("%s is split; handing over to %s", parent, child)
-	case g.Stage == client.GrowAnnouncing:
+	case g.Stage == api.GrowAnnouncing:
 		return fmt.Sprintf("%s is serving; telling the other clusters", child)
 	}
 	return human.Words(string(g.Stage))
@@ -169,7 +170,7 @@ func (r *growRun) grownText(w io.Writer, v *report.Grow) {
 
 // cancelledText reports the result of --cancel.
 func cancelledText(w io.Writer, v *report.Grow, happened []shard.Split) {
-	if v.Stage != client.GrowCancelled {
+	if v.Stage != api.GrowCancelled {
 		_, _ = fmt.Fprintln(w, "No split is under way.")
 		if n := len(happened); n > 0 {
 			_, _ = fmt.Fprintf(w, "The split of %s into %[1]s and %s is done and cannot be undone. Keep the servers of %[2]s running.\n", happened[n-1].Parent, happened[n-1].Child)

@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/clustercmd"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -23,7 +24,7 @@ func onMachines(t *testing.T) *clitest.MemBank {
 func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 	const now = "Any one machine may be stopped now: "
 	// fallBehind lets servers 1 and 3 apply entries that server 2 lacks.
-	fallBehind := func(of func(int) *client.ServerStatus, entries uint64) {
+	fallBehind := func(of func(int) *opsapi.ServerStatus, entries uint64) {
 		for _, server := range []int{1, 3} {
 			of(server).Commit += entries
 			of(server).Applied += entries
@@ -31,32 +32,32 @@ func TestMachineMayStopOnlyIfMajoritiesRemain(t *testing.T) {
 	}
 	for _, c := range []struct {
 		want   string
-		change func(of func(server int) *client.ServerStatus)
+		change func(of func(server int) *opsapi.ServerStatus)
 	}{
-		{"yes", func(func(int) *client.ServerStatus) {}},
-		{"yes", func(of func(int) *client.ServerStatus) { fallBehind(of, 904) }},
-		{"no, disk space is nearly used up on servers 1 and 5", func(of func(int) *client.ServerStatus) { of(1).DiskNearlyFull, of(5).DiskNearlyFull = true, true }},
-		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Note = "is far behind and is fetching a checkpoint" }},
-		{"no, it needs server 1", func(of func(int) *client.ServerStatus) { of(1).Note = "an older server's disk is nearly full" }},
-		{"no, it needs server 3", func(of func(int) *client.ServerStatus) { of(3).Up = false }},
-		{"no, it needs servers 3 and 6", func(of func(int) *client.ServerStatus) { of(3).Up, of(6).Role = false, "learner" }},
-		{"no, it needs server 2", func(of func(int) *client.ServerStatus) { fallBehind(of, 1104) }},
-		{"no, it needs server 4", func(of func(int) *client.ServerStatus) { of(5).Role, of(5).Term = "leader", 3 }}, // 4 led before
-		{"no, it needs server 8", func(of func(int) *client.ServerStatus) { of(8).Leader = nil }},
-		{"no, C1 and C3 have no leader and it needs server 5", func(of func(int) *client.ServerStatus) {
+		{"yes", func(func(int) *opsapi.ServerStatus) {}},
+		{"yes", func(of func(int) *opsapi.ServerStatus) { fallBehind(of, 904) }},
+		{"no, disk space is nearly used up on servers 1 and 5", func(of func(int) *opsapi.ServerStatus) { of(1).DiskNearlyFull, of(5).DiskNearlyFull = true, true }},
+		{"no, it needs server 3", func(of func(int) *opsapi.ServerStatus) { of(3).Note = "is far behind and is fetching a checkpoint" }},
+		{"no, it needs server 1", func(of func(int) *opsapi.ServerStatus) { of(1).Note = "an older server's disk is nearly full" }},
+		{"no, it needs server 3", func(of func(int) *opsapi.ServerStatus) { of(3).Up = false }},
+		{"no, it needs servers 3 and 6", func(of func(int) *opsapi.ServerStatus) { of(3).Up, of(6).Role = false, "learner" }},
+		{"no, it needs server 2", func(of func(int) *opsapi.ServerStatus) { fallBehind(of, 1104) }},
+		{"no, it needs server 4", func(of func(int) *opsapi.ServerStatus) { of(5).Role, of(5).Term = "leader", 3 }}, // 4 led before
+		{"no, it needs server 8", func(of func(int) *opsapi.ServerStatus) { of(8).Leader = nil }},
+		{"no, C1 and C3 have no leader and it needs server 5", func(of func(int) *opsapi.ServerStatus) {
 			of(1).Role = "candidate"
 			of(5).Up = false
 			of(7).Role = "candidate"
 		}},
-		{"no, this client cannot reach the leader of C1", func(of func(int) *client.ServerStatus) { of(1).Up = false }},
-		{"no, C3 has no leader", func(of func(int) *client.ServerStatus) { of(7).Role = "candidate" }},
-		{"no, C1 has none to spare", func(of func(int) *client.ServerStatus) { of(2).Addr = "a.example:9002" }},
+		{"no, this client cannot reach the leader of C1", func(of func(int) *opsapi.ServerStatus) { of(1).Up = false }},
+		{"no, C3 has no leader", func(of func(int) *opsapi.ServerStatus) { of(7).Role = "candidate" }},
+		{"no, C1 has none to spare", func(of func(int) *opsapi.ServerStatus) { of(2).Addr = "a.example:9002" }},
 	} {
 		v, err := onMachines(t).Status(context.Background())
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.change(func(server int) *client.ServerStatus { return &v.Shards[(server-1)/3].Servers[(server-1)%3] })
+		c.change(func(server int) *opsapi.ServerStatus { return &v.Shards[(server-1)/3].Servers[(server-1)%3] })
 		if got := clustercmd.SpareText(v); got != now+c.want {
 			t.Errorf("%s, want %s", got, c.want)
 		}
@@ -69,7 +70,7 @@ type recovering struct {
 	looks int
 }
 
-func (b *recovering) Status(ctx context.Context) (client.Status, error) {
+func (b *recovering) Status(ctx context.Context) (opsapi.Status, error) {
 	b.looks++
 	v, err := b.MemBank.Status(ctx)
 	v.Shards[0].Servers[2].Up = b.looks > 2
@@ -99,14 +100,14 @@ type paused struct {
 	clusters int
 }
 
-func (b paused) Status(ctx context.Context) (client.Status, error) {
+func (b paused) Status(ctx context.Context) (opsapi.Status, error) {
 	v, err := b.MemBank.Status(ctx)
 	v.Error = &client.Error{Code: client.CodeUnavailable, Message: "no server of C1 answers"}
 	for i := range b.clusters {
 		c := &v.Shards[i]
 		c.Leader = nil
 		for j, s := range c.Servers {
-			c.Servers[j] = client.ServerStatus{Server: s.Server, Addr: s.Addr, Cause: client.CauseNotServing, Detail: "has paused"}
+			c.Servers[j] = opsapi.ServerStatus{Server: s.Server, Addr: s.Addr, Cause: client.CauseNotServing, Detail: "has paused"}
 		}
 	}
 	return v, err

@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -82,7 +83,7 @@ func runReplace(ctx context.Context, a *app.App, r replaceArgs) error {
 			return err
 		}
 	}
-	var all []client.ReplaceReply
+	var all []opsapi.ReplaceReply
 	for _, n := range servers {
 		reply, err := replaceServer(ctx, a, c, n, r)
 		if err != nil {
@@ -132,12 +133,12 @@ func (r replaceArgs) servers(t *shard.Topology) ([]int, error) {
 
 // replaceServer drives the replacement of server n and prints each phase, until the server is a
 // voting member. With --host, a server that needs no replacement counts as done.
-func replaceServer(ctx context.Context, a *app.App, c app.Backend, n int, args replaceArgs) (client.ReplaceReply, error) {
+func replaceServer(ctx context.Context, a *app.App, c app.Backend, n int, args replaceArgs) (opsapi.ReplaceReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, args.Timeout)
 	defer cancel()
 	ticker := time.NewTicker(replaceEvery)
 	defer ticker.Stop()
-	q := client.ReplaceRequest{Server: n, Attempt: rand.Uint64(), Force: args.Force}
+	q := opsapi.ReplaceRequest{Server: n, Attempt: rand.Uint64(), Force: args.Force}
 	var last, doing string
 	obstructed := 0 // counts the answers with an obstacle
 	for asked := 1; ; asked++ {
@@ -148,10 +149,10 @@ func replaceServer(ctx context.Context, a *app.App, c app.Backend, n int, args r
 		case errors.As(err, &e) && e.Retryable:
 			doing = e.Message
 		case args.Host != "" && e != nil && e.Code == client.CodeRefused && isActiveVoter(ctx, c, n):
-			return client.ReplaceReply{Server: n, Phase: client.ReplacePromoted, Percent: 100}, nil
+			return opsapi.ReplaceReply{Server: n, Phase: opsapi.ReplacePromoted, Percent: 100}, nil
 		case err != nil:
 			return r, exit.From(err)
-		case r.Phase == client.ReplacePromoted:
+		case r.Phase == opsapi.ReplacePromoted:
 			return r, nil
 		case r.Obstacle != "":
 			obstructed++
@@ -162,9 +163,9 @@ func replaceServer(ctx context.Context, a *app.App, c app.Backend, n int, args r
 				}
 			}
 			doing = fmt.Sprintf("server %d: %s", n, r.Obstacle)
-		case asked <= replaceQuietly && (r.Phase == client.ReplaceWaiting || r.Phase == client.ReplaceLearner && r.Percent == 100):
+		case asked <= replaceQuietly && (r.Phase == opsapi.ReplaceWaiting || r.Phase == opsapi.ReplaceLearner && r.Percent == 100):
 		default:
-			if r.Phase == client.ReplaceStreaming {
+			if r.Phase == opsapi.ReplaceStreaming {
 				if err := tooOld(ctx, c, n); err != nil {
 					return r, err
 				}
@@ -193,7 +194,7 @@ func replaceServer(ctx context.Context, a *app.App, c app.Backend, n int, args r
 
 // missingPartner returns an error if an added server has joined its cluster, but cannot vote until
 // another command brings in a second server. Call it only if the leader has reported an obstacle.
-func missingPartner(v *client.Status, n int) error {
+func missingPartner(v *opsapi.Status, n int) error {
 	for _, c := range v.Shards {
 		if !slices.Contains(c.Pending(), n) {
 			continue
@@ -243,10 +244,10 @@ func tooOld(ctx context.Context, c app.Backend, n int) error {
 }
 
 // stateOf returns the status of server n, and the highest format level in use in its cluster.
-func stateOf(ctx context.Context, c app.Backend, n int) (s client.ServerStatus, level uint32) {
+func stateOf(ctx context.Context, c app.Backend, n int) (s opsapi.ServerStatus, level uint32) {
 	v, _ := c.Status(ctx) // a partial status is enough
 	for _, cluster := range v.Shards {
-		i := slices.IndexFunc(cluster.Servers, func(s client.ServerStatus) bool { return s.Server == n })
+		i := slices.IndexFunc(cluster.Servers, func(s opsapi.ServerStatus) bool { return s.Server == n })
 		if i < 0 {
 			continue
 		}
@@ -260,25 +261,25 @@ func stateOf(ctx context.Context, c app.Backend, n int) (s client.ServerStatus, 
 
 // replacedText is the result line of a replacement. Plain and CSV output have fixed words, which
 // scripts may match.
-func replacedText(a *app.App, r client.ReplaceReply) string {
-	if a.Format != output.Table && r.Phase == client.ReplacePromoted {
+func replacedText(a *app.App, r opsapi.ReplaceReply) string {
+	if a.Format != output.Table && r.Phase == opsapi.ReplacePromoted {
 		return "it takes part"
 	}
 	return phaseText(r)
 }
 
 // phaseText describes the current phase of a replacement.
-func phaseText(r client.ReplaceReply) string {
+func phaseText(r opsapi.ReplaceReply) string {
 	switch r.Phase {
-	case client.ReplaceWaiting:
+	case opsapi.ReplaceWaiting:
 		return "waiting for it to be started with an empty data directory"
-	case client.ReplaceRemoved:
+	case opsapi.ReplaceRemoved:
 		return "old member removed; waiting for the new process"
-	case client.ReplaceLearner:
+	case opsapi.ReplaceLearner:
 		return fmt.Sprintf("catching up as a learner, %d%% of the log", r.Percent)
-	case client.ReplaceStreaming:
+	case opsapi.ReplaceStreaming:
 		return fmt.Sprintf("receiving a checkpoint, %d%%", r.Percent)
-	case client.ReplacePromoted:
+	case opsapi.ReplacePromoted:
 		return "voting member"
 	}
 	return r.Phase

@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/clustercmd"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -30,18 +31,18 @@ func newReplacing(b app.Backend) *replacing {
 	return &replacing{Backend: b, attempts: map[uint64]bool{}}
 }
 
-func (b *replacing) Replace(_ context.Context, q client.ReplaceRequest) (client.ReplaceReply, error) {
+func (b *replacing) Replace(_ context.Context, q opsapi.ReplaceRequest) (opsapi.ReplaceReply, error) {
 	b.replaced++
 	first, server := !b.attempts[q.Attempt], q.Server
 	b.attempts[q.Attempt] = true
-	phases := []string{client.ReplaceWaiting, client.ReplaceRemoved, client.ReplaceStreaming, client.ReplaceLearner, client.ReplacePromoted}
+	phases := []string{opsapi.ReplaceWaiting, opsapi.ReplaceRemoved, opsapi.ReplaceStreaming, opsapi.ReplaceLearner, opsapi.ReplacePromoted}
 	if server == 9 {
 		if first { // the leader has not heard from the server yet
-			return client.ReplaceReply{Server: server, Leader: 1, Phase: client.ReplaceWaiting}, nil
+			return opsapi.ReplaceReply{Server: server, Leader: 1, Phase: opsapi.ReplaceWaiting}, nil
 		}
-		return client.ReplaceReply{}, &client.Error{Code: client.CodeRefused, Message: "server 9 is alive and takes part: there is nothing to replace"}
+		return opsapi.ReplaceReply{}, &client.Error{Code: client.CodeRefused, Message: "server 9 is alive and takes part: there is nothing to replace"}
 	}
-	return client.ReplaceReply{Server: server, Leader: 1, Phase: phases[max(min(b.replaced, len(phases)), 1)-1], Percent: 20 * b.replaced}, nil
+	return opsapi.ReplaceReply{Server: server, Leader: 1, Phase: phases[max(min(b.replaced, len(phases)), 1)-1], Percent: 20 * b.replaced}, nil
 }
 
 // TestReplace checks the output of a complete replacement, a refusal, an invalid server number and
@@ -88,7 +89,7 @@ func TestReplace(t *testing.T) {
 // upgraded is a bank whose clusters use a format that the older version on server 3 cannot read.
 type upgraded struct{ *clitest.MemBank }
 
-func (b upgraded) Status(ctx context.Context) (client.Status, error) {
+func (b upgraded) Status(ctx context.Context) (opsapi.Status, error) {
 	v, err := b.MemBank.Status(ctx)
 	v.Shards[0].Servers[0].Level = 1
 	return v, err

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -192,7 +193,7 @@ func runStatus(ctx context.Context, a *app.App) error {
 
 // oldServerError returns an error if some server is too old for this release. Such a server only looks
 // as if it were down, and waiting does not help.
-func oldServerError(v *client.Status) error {
+func oldServerError(v *opsapi.Status) error {
 	if e := v.Upgrade().Error; e != nil && e.Cause == client.CauseOldServer {
 		return e
 	}
@@ -200,7 +201,7 @@ func oldServerError(v *client.Status) error {
 }
 
 // awaitNotes returns the note of each server that is waiting for other servers.
-func awaitNotes(v client.Status) (notes []string) {
+func awaitNotes(v opsapi.Status) (notes []string) {
 	for _, c := range v.Shards {
 		for _, s := range c.Servers {
 			if len(s.AwaitedServers) > 0 {
@@ -212,7 +213,7 @@ func awaitNotes(v client.Status) (notes []string) {
 }
 
 // statusRows prints one row per server.
-func statusRows(a *app.App, w io.Writer, v client.Status) {
+func statusRows(a *app.App, w io.Writer, v opsapi.Status) {
 	var rows [][]string
 	for _, sh := range v.Shards {
 		for _, s := range sh.Servers {
@@ -234,7 +235,7 @@ func statusRows(a *app.App, w io.Writer, v client.Status) {
 
 // statusText prints one line per cluster with its leader, followers and other servers, and then the
 // servers' notes. complete says that every cluster has answered.
-func statusText(a *app.App, w io.Writer, v client.Status, complete bool) {
+func statusText(a *app.App, w io.Writer, v opsapi.Status, complete bool) {
 	var rows [][]string
 	var notes []string
 	for _, sh := range v.Shards {
@@ -334,7 +335,7 @@ func downFor(a *app.App, server int) string {
 const mostBehind = 1000
 
 // excessiveLag returns how many entries a follower is behind, or 0 if that is within mostBehind.
-func excessiveLag(s client.ServerStatus, leader *client.ServerStatus) uint64 {
+func excessiveLag(s opsapi.ServerStatus, leader *opsapi.ServerStatus) uint64 {
 	if leader == nil || s.Applied+mostBehind >= leader.Commit {
 		return 0
 	}
@@ -342,7 +343,7 @@ func excessiveLag(s client.ServerStatus, leader *client.ServerStatus) uint64 {
 }
 
 // spareText returns only the text result of spare.
-func spareText(v client.Status) string {
+func spareText(v opsapi.Status) string {
 	text, _ := spare(v)
 	return text
 }
@@ -350,9 +351,9 @@ func spareText(v client.Status) string {
 // spare says whether the bank would keep serving all accounts if any one machine stopped now, or
 // why not. If all servers share a machine, it considers single servers instead. settled means that
 // waiting cannot improve the answer.
-func spare(v client.Status) (text string, settled bool) {
+func spare(v opsapi.Status) (text string, settled bool) {
 	hosts := map[string]bool{}
-	host := func(s client.ServerStatus) string { return s.Addr[:strings.LastIndexByte(s.Addr, ':')] }
+	host := func(s opsapi.ServerStatus) string { return s.Addr[:strings.LastIndexByte(s.Addr, ':')] }
 	for _, sh := range v.Shards {
 		for _, s := range sh.Servers {
 			hosts[host(s)] = true
@@ -360,7 +361,7 @@ func spare(v client.Status) (text string, settled bool) {
 	}
 	what := "machine"
 	if len(hosts) == 1 {
-		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
+		what, host = "server", func(s opsapi.ServerStatus) string { return s.Addr }
 	}
 	var leaderless, why []string
 	var needed, damaged, full []int // server numbers

@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
@@ -51,7 +52,7 @@ type endingBank struct {
 	end context.CancelFunc
 }
 
-func (b *endingBank) Status(ctx context.Context) (client.Status, error) {
+func (b *endingBank) Status(ctx context.Context) (opsapi.Status, error) {
 	b.end()
 	return b.MemBank.Status(ctx)
 }

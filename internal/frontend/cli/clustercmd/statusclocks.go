@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // clockNotes describes the clusters whose time is ahead, and the servers whose wall clock has jumped.
-func clockNotes(v client.Status) (notes []string) {
+func clockNotes(v opsapi.Status) (notes []string) {
 	for _, sh := range v.Shards {
 		if leader := sh.LeadingServer(); leader != nil && leader.TimeAheadNs > 0 {
 			notes = append(notes, fmt.Sprintf("The time of %s is %s ahead of its servers' clocks. Until they catch up, payments are dated in the future, and holds may expire early",

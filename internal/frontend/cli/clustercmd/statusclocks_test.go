@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 func TestStatusReportsClocks(t *testing.T) {
-	got := clockNotes(client.Status{Shards: []client.ShardStatus{{Cluster: "C1", Servers: []client.ServerStatus{
+	got := clockNotes(opsapi.Status{Shards: []opsapi.ShardStatus{{Cluster: "C1", Servers: []opsapi.ServerStatus{
 		{Server: 1, Up: true, Role: "leader", TimeAheadNs: int64(time.Hour)}, {Server: 2, Up: true, ClockJumpNs: -2e9}, {Server: 3, Up: true},
 	}}}})
 	if !slices.EqualFunc(got, []string{"The time of C1 is 1h0m0s ahead", "The wall clock of server 2 has jumped back by 2s"}, strings.HasPrefix) {

@@ -3,15 +3,16 @@ package clustercmd
 import (
 	"fmt"
 
-	"raftbank/client"
+	"raftbank/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
 // foundingText returns the range of a cluster's founding accounts.
-func foundingText(c client.ShardStatus) string {
+func foundingText(c opsapi.ShardStatus) string {
 	if c.First == "0" {
 		return "none"
 	}
@@ -19,7 +20,7 @@ func foundingText(c client.ShardStatus) string {
 }
 
 // splitNotes describes the splits that have happened, and the one that is under way.
-func splitNotes(a *app.App, v client.Status) (notes []string) {
+func splitNotes(a *app.App, v opsapi.Status) (notes []string) {
 	var origins []string
 	for _, c := range v.Shards {
 		if c.Parent != 0 {
@@ -50,7 +51,7 @@ func splitNotes(a *app.App, v client.Status) (notes []string) {
 }
 
 // learnerRows returns the rows of statusRows for the servers of a cluster that does not exist yet.
-func learnerRows(v client.Status) (rows [][]string) {
+func learnerRows(v opsapi.Status) (rows [][]string) {
 	if v.Split == nil || v.Split.Stage != serverapi.SplitCopying {
 		return nil
 	}
@@ -61,7 +62,7 @@ func learnerRows(v client.Status) (rows [][]string) {
 }
 
 // learnerText says how far a learner is.
-func learnerText(l client.LearnerStatus) string {
+func learnerText(l api.LearnerStatus) string {
 	switch {
 	case l.Note != "":
 		return l.Note

@@ -5,18 +5,19 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/client"
+	"raftbank/api"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
 // splitting is a bank whose C3 came from a split, and which reports another one.
 type splitting struct {
 	*clitest.MemBank
-	split client.SplitStatus
+	split opsapi.SplitStatus
 }
 
-func (b *splitting) Status(ctx context.Context) (client.Status, error) {
+func (b *splitting) Status(ctx context.Context) (opsapi.Status, error) {
 	v, err := b.MemBank.Status(ctx)
 	v.Placement, v.Split = 2, &b.split
 	v.Shards[2].Parent, v.Shards[2].First, v.Shards[2].Last = 2, "0", "0"
@@ -24,7 +25,7 @@ func (b *splitting) Status(ctx context.Context) (client.Status, error) {
 }
 
 func TestStatusShowsASplit(t *testing.T) {
-	learners := []client.LearnerStatus{
+	learners := []api.LearnerStatus{
 		{Server: 10, Addr: "d:9010", Phase: "waiting"},
 		{Server: 11, Addr: "e:9011", Phase: "streaming", Percent: 40},
 		{Server: 12, Addr: "f:9012", Phase: "learner", Percent: 90, Behind: 1200},
@@ -37,7 +38,7 @@ func TestStatusShowsASplit(t *testing.T) {
 		{"handover", "table", "C1 is handing accounts over to C4."},
 		{"cancelled", "table", "The split of C1 was cancelled."},
 	} {
-		b := &splitting{onMachines(t), client.SplitStatus{Parent: 1, Child: 4, Stage: c.stage, Learners: learners}}
+		b := &splitting{onMachines(t), opsapi.SplitStatus{Parent: 1, Child: 4, Stage: c.stage, Learners: learners}}
 		code, out, errs := clitest.Run(b, "", nil, "status", "-o", c.format)
 		if code != exit.OK || !strings.Contains(strings.Join(strings.Fields(out), " "), c.want) {
 			t.Errorf("%s: exit %d, want %q:\n%s%s", c.stage, code, c.want, out, errs)

@@ -5,13 +5,14 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // stallError returns an error if payments can hang although the servers are running. Transfers that
 // wait for a cluster without a leader do not count, because status exits with 0 if servers are
 // merely down.
-func stallError(v *client.Status) error {
-	led := !slices.ContainsFunc(v.Shards, func(c client.ShardStatus) bool { return c.Leader == nil })
+func stallError(v *opsapi.Status) error {
+	led := !slices.ContainsFunc(v.Shards, func(c opsapi.ShardStatus) bool { return c.Leader == nil })
 	switch {
 	case len(v.BrokenLinks) > 0:
 		l := v.BrokenLinks[0]

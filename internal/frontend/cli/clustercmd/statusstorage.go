@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/client"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -14,7 +14,7 @@ import (
 const scrubOverdueDays = 14
 
 // storageNotes describes damage and overdue scrubs.
-func storageNotes(v client.Status) []string {
+func storageNotes(v opsapi.Status) []string {
 	notes := v.StorageWarnings()
 	var overdue []int
 	for _, c := range v.Shards {
@@ -31,7 +31,7 @@ func storageNotes(v client.Status) []string {
 }
 
 // restartRisks says which servers may not start again, and why.
-func restartRisks(v client.Status) (risks []string) {
+func restartRisks(v opsapi.Status) (risks []string) {
 	var lost, damaged, misconfigured []int
 	for _, c := range v.Shards {
 		unsafe := c.UnsafeToRestart()

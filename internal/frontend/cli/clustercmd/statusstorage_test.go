@@ -6,25 +6,25 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/clustercmd"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 )
 
 func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
-	repairing := client.StorageStatus{RepairingBlocks: 1, HistoryDamage: "rows 0 to 30"}
-	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 15 * 86_400_000}
+	repairing := opsapi.StorageStatus{RepairingBlocks: 1, HistoryDamage: "rows 0 to 30"}
+	current := &opsapi.StorageStatus{Scrubbed: true, ScrubAgeMs: 15 * 86_400_000}
 	for _, c := range []struct {
-		damaged client.StorageStatus
+		damaged opsapi.StorageStatus
 		mayStop bool
 		note    string
 	}{
 		{repairing, false, "server 1 of C1: rows 0 to 30\nNo complete scrub of server 2 for 14 days"},
-		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, true, "no copy"},
-		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, false, "no copy"},
-		{client.StorageStatus{IndexDamage: "a file", RestartUnsafe: true}, false, "raftbank replace 1"},
-		{client.StorageStatus{LogDamage: "a file", RestartUnsafe: true}, false, "Keep the server running"},
-		{client.StorageStatus{FileDamage: "the key", RestartUnsafe: true}, false, "would not start again: the key"},
+		{opsapi.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, true, "no copy"},
+		{opsapi.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, false, "no copy"},
+		{opsapi.StorageStatus{IndexDamage: "a file", RestartUnsafe: true}, false, "raftbank replace 1"},
+		{opsapi.StorageStatus{LogDamage: "a file", RestartUnsafe: true}, false, "Keep the server running"},
+		{opsapi.StorageStatus{FileDamage: "the key", RestartUnsafe: true}, false, "would not start again: the key"},
 	} {
 		v, err := onMachines(t).Status(t.Context())
 		require.NoError(t, err)

@@ -12,6 +12,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -39,11 +40,11 @@ func NewUpgradeCmd(a *app.App) *cobra.Command {
 			"The upgrade to format level 3 records the list bank_accounts, permanently, and prints the names of the "+
 			"company accounts. Every server must have the same list as this command.",
 		func(ctx context.Context, _ []string) error {
-			o := client.UpgradeOptions{Decimals: map[client.Currency]int{}}
+			o := opsapi.UpgradeOptions{Decimals: map[client.Currency]int{}}
 			for code, digits := range decimals {
 				o.Decimals[client.Currency(code)] = digits
 			}
-			return runUpgrade(ctx, a, func(c app.Backend, ctx context.Context) (client.Upgrade, error) { return c.FinishUpgradeWith(ctx, o) })
+			return runUpgrade(ctx, a, func(c app.Backend, ctx context.Context) (opsapi.Upgrade, error) { return c.FinishUpgrade(ctx, o) })
 		})
 	finish.Flags().StringToIntVar(&decimals, "decimals", nil, "record these decimal places, as comma-separated `CODE=N` pairs, whatever the configurations say")
 	finish.Example = "  raftbank upgrade finish\n  raftbank upgrade finish --decimals COP=0,BTC=8"
@@ -52,8 +53,8 @@ func NewUpgradeCmd(a *app.App) *cobra.Command {
 }
 
 // runUpgrade runs call, and prints a row for each version in use and the next step.
-func runUpgrade(ctx context.Context, a *app.App, call func(app.Backend, context.Context) (client.Upgrade, error)) error {
-	u, err := app.Ask(ctx, a, func(c app.Backend) (client.Upgrade, error) { return call(c, ctx) })
+func runUpgrade(ctx context.Context, a *app.App, call func(app.Backend, context.Context) (opsapi.Upgrade, error)) error {
+	u, err := app.Ask(ctx, a, func(c app.Backend) (opsapi.Upgrade, error) { return call(c, ctx) })
 	if err == nil && len(u.Versions) == 0 {
 		err = a.NoServerAtAll(u.Error)
 	}

@@ -16,6 +16,7 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
 	"raftbank/internal/frontend/cli/scenes"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/cmdline"
 )
 
@@ -47,7 +48,7 @@ type Client interface {
 	PlaceHold(context.Context, client.Hold) (client.Result, error)
 	CaptureHold(context.Context, client.Capture) (client.Result, error)
 	Refund(context.Context, client.Refund) (client.Result, error)
-	InDoubt(context.Context) (client.InDoubt, error)
+	InDoubt(context.Context) (opsapi.InDoubt, error)
 	Audit(context.Context) (client.Audit, error)
 	ChangeAccount(context.Context, client.Account, client.Settings) error
 }

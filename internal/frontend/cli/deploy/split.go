@@ -11,6 +11,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -247,7 +248,7 @@ func ToClient(s shard.Split) client.Split {
 }
 
 // UnderWay returns the split that a bank is carrying out, or nil.
-func UnderWay(status client.Status) *shard.Split {
+func UnderWay(status opsapi.Status) *shard.Split {
 	g := status.Growth()
 	if g == nil {
 		return nil

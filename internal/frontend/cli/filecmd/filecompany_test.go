@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/sessiontest"
 )
@@ -86,7 +87,7 @@ type atLevel struct {
 	level uint32
 }
 
-func (b atLevel) Status(ctx context.Context) (client.Status, error) {
+func (b atLevel) Status(ctx context.Context) (opsapi.Status, error) {
 	status, err := b.Backend.Status(ctx)
 	for _, cluster := range status.Shards {
 		for i := range cluster.Servers {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/client"
+	"raftbank/internal/client/tokens"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
@@ -101,8 +101,8 @@ func testReversalOnAnotherDay(b clitest.Teller) {
 // withRights confirms every token, with the rights that its text lists.
 type withRights struct{ app.Backend }
 
-func (withRights) Verify(token string) (client.Holder, error) {
-	return client.Holder{Name: "clerk", Rights: strings.Split(token, ",")}, nil
+func (withRights) Verify(token string) (tokens.Holder, error) {
+	return tokens.Holder{Name: "clerk", Rights: strings.Split(token, ",")}, nil
 }
 
 func testRightsOfAFile(b clitest.Teller) {

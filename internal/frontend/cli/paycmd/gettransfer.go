@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
@@ -17,6 +18,7 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/cmdline"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
@@ -39,7 +41,7 @@ func NewGetTransferCmd(a *app.App) *cobra.Command {
 // that each server has applied for it.
 type transferRecord struct {
 	client.TransferRecord
-	client.Explain
+	opsapi.Explain
 	report.Refunds
 	SentID string         `json:"sent_id,omitempty"` // as in report.Transfer
 	UUID   string         `json:"uuid,omitempty"`    // the key as a UUID, unless a text id is stored
@@ -61,7 +63,7 @@ func runGetTransfer(ctx context.Context, a *app.App, word string) error {
 		if t.Record.Outcome == client.NotFound {
 			hold = app.HoldStatus(ctx, c, word, id)
 		}
-		outage := slices.ContainsFunc(t.Record.Shards, func(s client.ShardTransfer) bool { return !s.Up })
+		outage := slices.ContainsFunc(t.Record.Shards, func(s api.ShardTransfer) bool { return !s.Up })
 		if t.Record.Outcome == client.Aborted && !outage {
 			tellRetry(ctx, a, c, id)
 		}

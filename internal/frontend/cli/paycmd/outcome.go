@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
@@ -159,14 +160,14 @@ func outcomeText(a *app.App, w io.Writer, t report.Transfer) {
 }
 
 // votes has the text of each step that is a vote. The reason for a NO is printed with the outcome.
-var votes = map[client.StepKind]string{client.StepVotedYes: "voted YES", client.StepVotedNo: "voted NO"}
+var votes = map[api.StepKind]string{api.StepVotedYes: "voted YES", api.StepVotedNo: "voted NO"}
 
 // votesText says how the shards voted and when: "C2 voted YES after 2.0 ms, C1 after 2.2 ms".
 func votesText(steps []report.Step) string {
 	var parts []string
 	last := ""
 	for _, s := range steps {
-		vote, ok := votes[client.StepKind(s.Kind)]
+		vote, ok := votes[api.StepKind(s.Kind)]
 		if !ok {
 			continue
 		}
@@ -186,10 +187,10 @@ const stepsShown = 3
 
 // foldSteps shortens each long run of equal steps to its first stepsShown, followed by "repeated N
 // more times" with the time of the last one. Sends to different servers count as equal.
-func foldSteps(steps []client.Step) []report.Step {
-	sort := func(s client.Step) client.Step {
+func foldSteps(steps []api.Step) []report.Step {
+	sort := func(s api.Step) api.Step {
 		s.At = 0
-		if s.Kind == client.StepSent {
+		if s.Kind == api.StepSent {
 			s.Text = "" // it names the server
 		}
 		return s

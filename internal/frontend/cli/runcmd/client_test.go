@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/runcmd"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/fixtures/certs"
 	"raftbank/lab/fixtures/clitest"
@@ -64,7 +65,7 @@ type slowStatus struct {
 	err error
 }
 
-func (b *slowStatus) Status(ctx context.Context) (client.Status, error) {
+func (b *slowStatus) Status(ctx context.Context) (opsapi.Status, error) {
 	resp, err := http.Get(b.url)
 	b.err = err
 	if err == nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
@@ -27,6 +26,7 @@ import (
 	"raftbank/internal/frontend/clientserver"
 	"raftbank/internal/frontend/service"
 	"raftbank/internal/server/daemon"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/platform"
 	"raftbank/internal/support/requestlog"
@@ -294,7 +294,7 @@ func bankLacksCluster(ctx context.Context, a *app.App, access *bankAccess, clust
 	}
 	defer done()
 	v, err := c.Status(ctx)
-	leaderless := slices.ContainsFunc(v.Shards, func(s client.ShardStatus) bool { return s.Leader == nil })
+	leaderless := slices.ContainsFunc(v.Shards, func(s opsapi.ShardStatus) bool { return s.Leader == nil })
 	open := deploy.UnderWay(v)
 	planned := open != nil && open.Parent == cluster.Parent && open.Child == cluster.Shard && slices.Equal(open.Servers, cluster.Servers)
 	return err == nil && !leaderless && !planned && c.Topology().Cluster(cluster.Shard) == nil

@@ -19,6 +19,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/supervisor"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/storage/datadir"
 )
 
@@ -48,7 +49,7 @@ type Bank struct {
 type Client interface {
 	Balance(context.Context, client.Account) (client.AccountBalance, error)
 	Transfer(context.Context, client.Transfer) (client.Result, error)
-	Status(context.Context) (client.Status, error)
+	Status(context.Context) (opsapi.Status, error)
 	GetTransfer(context.Context, client.ID) (client.TransferRecord, error)
 	Resolve(context.Context, client.ID) (client.Result, error)
 	Topology() *shard.Topology
@@ -181,7 +182,7 @@ func (b *Bank) Died() error {
 
 // AwaitLeader waits until a cluster has a leader that reaches a majority, and until every server
 // that it reaches has caught up with it.
-func (b *Bank) AwaitLeader(ctx context.Context, c *shard.Cluster) (leader client.ServerStatus, err error) {
+func (b *Bank) AwaitLeader(ctx context.Context, c *shard.Cluster) (leader opsapi.ServerStatus, err error) {
 	if most := b.largestGroup(c); 2*most <= len(c.Servers) {
 		return leader, exit.Errorf(client.CodeRefused, "%s has no majority: only %d of %d servers are running", c.Shard, most, len(c.Servers)).
 			Hint("restart the others: Restart %s", c.Shard)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
@@ -182,7 +183,7 @@ func (b *Bank) awaitFinished(ctx context.Context, id client.ID) (first, now clie
 
 // unfinished reports whether any shard still has the transfer prepared.
 func unfinished(r client.TransferRecord) bool {
-	return r.Outcome == client.Undecided || slices.ContainsFunc(r.Shards, func(s client.ShardTransfer) bool { return s.State == "prepared" })
+	return r.Outcome == client.Undecided || slices.ContainsFunc(r.Shards, func(s api.ShardTransfer) bool { return s.State == "prepared" })
 }
 
 // describeShards lists the transfer's state on each shard: "C1 prepared, C3 committed".

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 )
@@ -57,7 +58,7 @@ func TestLargestGroupUnderPartitions(t *testing.T) {
 }
 
 func TestDescribeShards(t *testing.T) {
-	e := client.TransferRecord{Shards: []client.ShardTransfer{
+	e := client.TransferRecord{Shards: []api.ShardTransfer{
 		{Cluster: "C1", Up: true, State: "prepared"},
 		{Cluster: "C2", Up: true, State: "none"},
 		{Cluster: "C3", Up: true, State: "aborted", Reason: "timed_out"},

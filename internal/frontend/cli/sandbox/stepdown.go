@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // awaitStepDown waits until no running server leads a cluster without reaching its majority. Until it
@@ -42,7 +42,7 @@ func checkNotLeading(ctx context.Context, cluster shard.ID, s shard.Server) erro
 	if reply.Status != wire.StatusOK {
 		return fmt.Errorf("server %s refused to report its status: %s", s.ID, reply.Text)
 	}
-	var status client.ServerStatus
+	var status opsapi.ServerStatus
 	if err := json.Unmarshal(reply.Body, &status); err != nil {
 		return fmt.Errorf("status of server %s: %w", s.ID, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/support/platform"
 )
 
@@ -57,7 +58,7 @@ type BankOptions struct {
 // Client is what a Bank needs to find out whether its servers are ready.
 type Client interface {
 	Balance(context.Context, client.Account) (client.AccountBalance, error)
-	Status(context.Context) (client.Status, error)
+	Status(context.Context) (opsapi.Status, error)
 	Topology() *shard.Topology
 }
 

@@ -83,7 +83,7 @@ func TestRevokingByNameAlone(t *testing.T) {
 // refusesNames answers like a bank whose format level is too old for revoked names.
 type refusesNames struct{ app.Backend }
 
-func (refusesNames) RevokeTokensNamed(context.Context, string) (time.Time, error) {
+func (refusesNames) RevokeTokensNamed(context.Context, string, bool) (time.Time, error) {
 	return time.Time{}, &client.Error{Code: client.CodeRefused, Message: "cannot revoke all tokens of a name yet"}
 }
 

@@ -58,7 +58,7 @@ func (r *revoker) checkName(name string) error {
 // that name by its id too, so that the output and this machine's list show each as revoked.
 func (r *revoker) revokeEverywhere(ctx context.Context, c app.Backend, name string) (time.Time, error) {
 	listed, _ := r.find(name) // the list may have no valid token of the name
-	cutoff, err := c.RevokeTokensNamed(clienthook.With(ctx, clienthook.Hook{RecordsName: r.hasNoOwner(name)}), name)
+	cutoff, err := c.RevokeTokensNamed(ctx, name, r.hasNoOwner(name))
 	if errors.Is(err, client.ErrRefused) { // a bank at an old format level can still revoke ids
 		err = cmp.Or(r.revokeIDs(ctx, c, listed, &report.Tokens{}), err)
 	}

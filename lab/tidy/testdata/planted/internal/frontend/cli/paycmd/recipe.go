@@ -6,6 +6,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/opsclient" // want dependency
 )
 
 type canceller[T any] interface {
@@ -14,17 +15,18 @@ type canceller[T any] interface {
 
 type wrapper struct{ *client.Client }
 
-func direct(ctx context.Context, c *client.Client, books client.Books) {
+func direct(ctx context.Context, c *opsclient.Client, books client.Books) {
 	c.Status(ctx)
 	bank.New(c, nil).Transfers(bank.Unrestricted()).Cancel(ctx, client.NewID())
 
 	c.Transfer(ctx, client.Transfer{}) // want layer
 	books.Chart(ctx)                   // want layer
-	_ = wrapper{c}.History             // want layer
+	_ = wrapper{c.Client}.History      // want layer
 	_ = (*client.Client).Erase         // want layer
-	_ = client.Gateway{Bank: c}.Cancel // want layer
+	_ = client.Gateway.ConfirmRefusals // want layer
 	_ = client.AccountPatch.Apply      // want layer
-	_ = client.RefuseMissing           // want layer
+	_ = c.RefuseMissing                // want layer
+	_ = c.Datastore                    // want layer
 	_ = clienthook.Ask                 // want layer
 }
 
