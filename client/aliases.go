@@ -109,6 +109,7 @@ const (
 	CauseUnauthorised       = api.CauseUnauthorised
 	CauseOverloaded         = api.CauseOverloaded
 	CauseOldServer          = api.CauseOldServer
+	CauseQuota              = api.CauseQuota
 )
 
 // Statuses of a HoldInfo whose hold was never placed.

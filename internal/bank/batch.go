@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"raftbank/api"
 	"raftbank/client"
 )
 
@@ -142,11 +141,11 @@ func (b *Bank) refuseMissing(ctx context.Context, who Caller, orders []Order, ts
 		}
 		r, err := refuse(ctx, b.client, ts[i], errs[i])
 		switch {
-		case r.Outcome != client.Unknown || r.Cause == api.CauseQuota:
+		case r.Outcome != client.Unknown || r.Cause == client.CauseQuota:
 		case ctx.Err() == nil:
 			outage.Store(true)
 		case !outage.Load(): // the bank works, but the batch has more ids than it cancels in this time
-			r.Cause, r.Detail = api.CauseQuota, "the batch has too many ids to use up in one request"
+			r.Cause, r.Detail = client.CauseQuota, "the batch has too many ids to use up in one request"
 			err = r.Err()
 		}
 		// If the account has just been opened, a copy of this order may be what used the id. Sending

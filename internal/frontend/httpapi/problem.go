@@ -9,7 +9,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/serverapi/errcode"
@@ -123,7 +122,7 @@ func problemOf(err error) *Problem {
 	if e.Code == client.CodeUnknown && e.Shard != 0 && !strings.Contains(e.Message, e.Detail) {
 		p.Detail = excerpt.Message("outcome unknown: " + e.Detail + "; to find out, repeat the request")
 	}
-	if e.Cause == api.CauseQuota {
+	if e.Cause == client.CauseQuota {
 		p.Detail = "the id is not used up yet, because the quota on cancellations was reached; repeat the request with the same id"
 	}
 	if e.Cause == client.CauseOvertaken {
@@ -157,7 +156,7 @@ func problemOf(err error) *Problem {
 
 // codeOf returns the problem code for an error of the client.
 func codeOf(e *client.Error) string {
-	if e.Cause == api.CauseQuota {
+	if e.Cause == client.CauseQuota {
 		return codeBusy
 	}
 	switch e.Code {
