@@ -72,8 +72,8 @@ const bothPaid, firstRefused = "a:x>b:x 5 p; a:x>b:x 7 q.", "a:x>b:x 7 q; bad li
 
 func TestOnlyNumericCellsLoseNoise(t *testing.T) {
 	checkEdits(t, map[string][]bookEdit{
-		"a:x>b:x 9.999999999999999999 p;": {setCell("C2", "9.999999999999999999"), allEdits(setCell("C2", "9.999999999999999999"), setFormat("C2", "0.00"))},
-		"a:x>b:x 0.3 p;":                  {setCell("C2", 0.30000000000000004)},
+		"a:x>b:x 9.999999999999999999 p;":                           {setCell("C2", "9.999999999999999999"), allEdits(setCell("C2", "9.999999999999999999"), setFormat("C2", "0.00"))},
+		"a:x>b:x 0.3 p;":                                            {setCell("C2", 0.30000000000000004)},
 		"a:x>b:x 5 1766750400.123451; a:x>b:x 7 1766750400.123452.": {allEdits(setCell("D2", "1766750400.123451"), setCell("D3", "1766750400.123452"))},
 		"a:x>1234567890123450 5 p;":                                 {setCell("B2", "1234567890123450")},
 	})
