@@ -35,7 +35,8 @@ type Opening struct {
 	// Name has 1 to 64 characters: lower-case letters, digits and . _ -, with colons between
 	// segments, as in user-42:eur. The text before the first colon is the owner. All accounts of an
 	// owner are on one cluster. A name that begins with a digit must contain a letter or a colon.
-	Name       string
+	Name string
+	// Currency cannot be changed later. Empty means no currency, as for the play money of the default bank.
 	Currency   Currency
 	CreditLine Amount // how far the balance may go below zero
 	// Metadata is stored as version 1 of a new account. It is ignored if the account exists.

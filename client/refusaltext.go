@@ -34,6 +34,7 @@ func (r *Result) When() string {
 // Why explains in one sentence why a transfer was aborted, with the amounts at the moment of the
 // refusal. A refusal is permanent, so if it happened before this call, the sentence also says when,
 // and that another attempt needs a new id. A cancellation gets no such advice, which would undo it.
+// Nor does an id conflict, because the id may have paid.
 func (r *Result) Why() string { return r.WhyIn(Account.String, Amount.String) }
 
 // WhyIn is Why with the caller's own formatting of accounts and amounts.
@@ -42,12 +43,12 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 	switch {
 	case r.Reason == ReasonCancelled:
 		return why
-	case !r.Already.IsZero(), r.refusedUnsent():
-		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
 		return why + "; a new id would place a second hold"
 	case r.Reason == ReasonIDConflict:
 		return why + r.conflictAdvice()
+	case !r.Already.IsZero(), r.refusedUnsent():
+		return why + "; use a new id to try again"
 	case r.Reason == ReasonTimedOut:
 		return why + "; try again with a new id"
 	}

@@ -40,6 +40,11 @@ func TestRefusalWording(t *testing.T) {
 	open("bob:eur")
 	pay("b", "emma:eur", "bob:eur", 422, "first used; use a new id to try again")
 	pay("c", "emma:eur", "emma:eur", 422, "emma:eur cannot pay itself")
+
+	// The second cluster records the conflict, so a repeat finds it as an earlier refusal.
+	pay("d", "1", "2", 200, "")
+	pay("d", "2", "1001", 409, "a retry must have the same accounts")
+	pay("d", "2", "1001", 409, "a retry must have the same accounts")
 }
 
 // patientBank ignores the deadlines of look-ups, so that a slow machine gets the same answers.
