@@ -351,6 +351,15 @@ func TestNextMonthUnderTheSameBatchIsRefused(t *testing.T) {
 	d.wantPaid(150, 0)
 }
 
+func TestPaidRejectedFileIsNotBlamedOnAnUnusedBatch(t *testing.T) {
+	d := newDesk(t)
+	d.pay("pay.csv", typoPayroll, "--batch may --rejected rest.csv", exit.Refused)
+	d.Open("bne:eur")
+	d.Want(exit.OK, "file-transfer rest.csv")
+
+	d.Want(exit.Usage, "file-transfer rest.csv --batch unused --again", "pay once in any batch")
+}
+
 var comments = regexp.MustCompile(`(?m)^#.*$`)
 
 func TestUndoneBatchAndItsRejectedFileAreRefused(t *testing.T) {

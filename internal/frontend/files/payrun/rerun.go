@@ -58,13 +58,13 @@ func (r *Run) checkFinished() error {
 	if !r.o.Again || !r.o.BatchGiven || r.plan.done == 0 || r.linesLeft() > 0 {
 		return nil
 	}
-	e := exit.Usagef("batch %s has already finished: %s committed, %s refused; nothing was sent",
-		r.batch.Name, human.Count(r.summary.AlreadyCommitted), human.Count(r.summary.Total-r.summary.AlreadyCommitted))
-	steps := []string{"to see its result, run: " + r.resumeCommand()}
-	if !r.onlyRetries() && !r.o.GlobalIDs { // those pay once in any batch
-		steps = append(steps, "to "+r.payAgain())
+	counts := fmt.Sprintf("%s committed, %s refused; nothing was sent",
+		human.Count(r.summary.AlreadyCommitted), human.Count(r.summary.Total-r.summary.AlreadyCommitted))
+	seeResult := "to see its result, run: " + r.resumeCommand()
+	if r.onlyRetries() || r.o.GlobalIDs {
+		return exit.Usagef("the lines of this file pay once in any batch, and all have been sent: %s", counts).Steps(seeResult)
 	}
-	return e.Steps(steps[0], steps[1:]...)
+	return exit.Usagef("batch %s has already finished: %s", r.batch.Name, counts).Steps(seeResult, "to "+r.payAgain())
 }
 
 // refuseRemoved returns the error for a file that has fewer lines than its batch has sent.
