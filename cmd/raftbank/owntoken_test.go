@@ -28,14 +28,12 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 	n.wantTransfer()
 	// renew writes the client server's token file, and returns the line expected in its metrics.
 	renew := func(days string) string {
-		_, text := n.run("token", "create", "http", "--rights", "transfer", "--days", days, "-q")
-		token, err := keys.ParseUnverified(strings.TrimSpace(text))
-		if err == nil {
-			err = os.WriteFile(filepath.Join(n.dir, "client.token"), []byte(text), 0o600)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		// Just after a revocation, standard error says when the new token begins to work.
+		text, err := n.command("token", "create", "http", "--rights", "transfer", "--days", days, "-q").Output()
+		require.NoError(t, err)
+		token, err := keys.ParseUnverified(strings.TrimSpace(string(text)))
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(n.dir, "client.token"), text, 0o600))
 		return fmt.Sprintf("\nraftbank_client_token_expiry_timestamp_seconds %g\n", float64(token.Until.Unix()))
 	}
 	metric := renew("13")
