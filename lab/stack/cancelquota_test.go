@@ -159,3 +159,15 @@ func TestBatchDoesNotReportAnOutageAsTheQuota(t *testing.T) {
 		require.Equal(t, map[string]int{"outcome_unknown same_id": 400}, b.fronts[0].send(batch).verdicts())
 	})
 }
+
+func TestBatchDoesNotReportSlowDisksAsTheQuota(t *testing.T) {
+	withBank(t, 2, func(t *testing.T, b *bank) {
+		// C1 does not count as down, so its cancellations time out one by one, until the batch's time is up.
+		b.setSyncTime(2600*time.Millisecond, b.serversOf(1)...)
+		verdicts := b.fronts[0].send(b.batchToNobody(400)).verdicts()
+		b.setSyncTime(0, b.serversOf(1)...)
+
+		require.Contains(t, verdicts, "outcome_unknown same_id")
+		require.NotContains(t, verdicts, "too_many_requests same_id")
+	})
+}
