@@ -67,13 +67,13 @@ func TestSDKGuidesRunInTheirServers(t *testing.T) {
 		w := r.w.with("CELERY_CONFIG_MODULE=celeryconfig", "C_FORCE_ROOT=1")
 		w.run(t, "python", "-c", r.own("import jobs; jobs.pay.delay('$1', 750)"))
 		worker := startHost(t, w, r.command+" --loglevel info")
-		_, err := process.Await(bound, "the job ends", func() (bool, string) {
-			log := worker.Log()
-			return strings.Contains(log, "succeeded") || strings.Contains(log, "raised") || !worker.Running(), log
-		})
-		check(t, err)
-		if !regexp.MustCompile("(?s)UnknownOutcomeError.*succeeded").MatchString(worker.Log()) {
-			t.Error("want an unknown outcome, and then a retry that succeeds")
+		// Another process of the worker may finish the retry before the first one has logged its error.
+		for _, want := range []string{"UnknownOutcomeError", "succeeded"} {
+			_, err := process.Await(bound, "the log has "+want, func() (bool, string) {
+				log := worker.Log()
+				return strings.Contains(log, want), log
+			})
+			check(t, err)
 		}
 		wantJSON(t, "the bank", r.direct("GET accounts/$b:eur"), `{"balance":"750"}`)
 	})
