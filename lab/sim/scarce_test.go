@@ -15,7 +15,7 @@ func TestSeedsWithScarceDisksAndMemory(t *testing.T) {
 	}
 	totals := Counts{}
 	reached := func() bool { return totals["fault"][string(faultScarce)] > 0 && totals["bank"][refusedForMemory] > 0 }
-	// Any change of timing decides anew which seeds reach the limits.
+	// Which seeds reach the limits changes with any change of timing.
 	for seed := uint64(0); seed < *scarceSeeds || !reached() && seed < 50; seed++ {
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed%2 == 1, Faults: all}, nil)
 		totals.Add(r.Counts)
