@@ -2,6 +2,7 @@ package bank
 
 import (
 	"context"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/serverapi/opsapi"
@@ -46,6 +47,7 @@ type Client interface {
 	SearchCurrency(ctx context.Context, q client.SearchQuery) (client.Currency, error)
 	PaymentTotals(ctx context.Context, q client.TotalsQuery) (client.PaymentTotals, error)
 	Explain(ctx context.Context, id client.ID) (opsapi.Explain, error)
+	BankID() string
 	Books() client.Books
 	AccountTypes(ctx context.Context) (map[string]client.AccountType, error)
 	EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error)
@@ -57,6 +59,9 @@ type Bank struct {
 	client  Client
 	observe Observer
 	reads   eventReads
+	shops   shopCache
+	// sumsBudget is the time after which Shop.Sums begins no further period. The next request continues.
+	sumsBudget time.Duration
 }
 
 // Observer receives the result of a request, and its first part as the caller wrote it. The result
@@ -70,7 +75,7 @@ func New(c Client, observe Observer) *Bank {
 	if observe == nil {
 		observe = func(client.Result, Part) {}
 	}
-	return &Bank{client: c, observe: observe}
+	return &Bank{client: c, observe: observe, sumsBudget: 2 * time.Second}
 }
 
 // namedParts returns parts with the names of their accounts.

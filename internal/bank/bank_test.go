@@ -34,8 +34,14 @@ type market struct {
 }
 
 func newMarket(t *testing.T, o client.Options) market {
+	return newMarketOn(t, o, func(*sessiontest.Bank) {})
+}
+
+// newMarketOn is newMarket on servers that prepare has changed.
+func newMarketOn(t *testing.T, o client.Options, prepare func(*sessiontest.Bank)) market {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
+	prepare(served)
 	served.RaiseTo(ledger.Level)
 	c, err := opsclient.Open(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", o)
 	require.NoError(t, err)

@@ -40,7 +40,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	p := seenAs(who, &found, visibleDetails(&t), b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
 	roles := roleFinder{client: b.client}
-	p.Summary = summarize(who, p.Parts, roles.of(ctx, p.Parts))
+	p.Summary = summarize(who, &p, roles.of(ctx, p.Parts))
 	if canHaveRefunds(t.Outcome, t.RefundOf) {
 		p.Refunds, _ = b.refundsOf(ctx, who, t.Key, t.Parts) // the outcome must be reported all the same
 	}

@@ -20,7 +20,7 @@ var needs = []struct {
 	bankWide bool // not for a caller with an owner
 	requests string
 }{
-	{rightRead, false, `Account Payment Hold HoldDetails Holds IncomingHolds Statement Search SearchHolds SearchCurrency Totals EventPage AwaitEvents Sums.OfOwner Sums.OfPayments Sums.Summarize
+	{rightRead, false, `Account Payment Hold HoldDetails Holds IncomingHolds Statement Search SearchHolds SearchCurrency Totals EventPage AwaitEvents Shop.List Shop.Sums Sums.OfPayments Sums.Summarize
 		Accounts.Get Accounts.GetOrSettled Accounts.Settings Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.ByName Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere

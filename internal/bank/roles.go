@@ -3,7 +3,6 @@ package bank
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"raftbank/client"
 )
@@ -58,7 +57,7 @@ func (f *roleFinder) add(ctx context.Context, r *Roles, names ...string) {
 // typeOf returns the type that decides an account's role, or "" if it has none.
 func (f *roleFinder) typeOf(ctx context.Context, name string) client.AccountType {
 	switch {
-	case name == "@fx" || !strings.HasPrefix(name, "@"):
+	case name == exchangeName || !isCompany(name):
 		return ""
 	case name == "@world":
 		return client.Asset
@@ -69,18 +68,4 @@ func (f *roleFinder) typeOf(ctx context.Context, name string) client.AccountType
 		f.read = true
 	}
 	return f.types[name]
-}
-
-// totalsByRole returns a period's payouts, and its fees net of those that were returned. The
-// built-in accounts keep their roles whatever their types.
-func totalsByRole(p *client.PeriodTotal, types map[string]client.AccountType) (payouts, fees string) {
-	payouts = p.ToCompany.Asset
-	if types["@world"] != client.Asset {
-		payouts = Plus(payouts, p.Payouts)
-	}
-	fees = Minus(p.ToCompany.Revenue, p.FromCompany.Revenue)
-	if types["@fees"] != client.Revenue {
-		fees = Plus(fees, p.Fees)
-	}
-	return payouts, fees
 }

@@ -16,6 +16,8 @@ type Summary struct {
 	Currency client.Currency `json:"currency,omitempty" doc:"The currency of the first part that counts. Parts in other currencies are left out."`
 	Payers   []string        `json:"payers" nullable:"false" doc:"The accounts that pay more than they receive."`
 	Amount   string          `json:"amount" pattern:"^(0|[1-9][0-9]*)$" doc:"What the payers pay in net, in minor units."`
+	From     []string        `json:"from,omitempty" nullable:"false" doc:"The accounts that the console shows as paying. For a refund, they are the 'to' of the parts that go back."`
+	To       []string        `json:"to,omitempty" nullable:"false" doc:"The accounts that the console shows as paid. It leaves out a company account to which a payee passes money on, as with a fee."`
 	Owner    *OwnerShare     `json:"owner,omitempty" doc:"Only for a token with an owner. It is absent while the names of the accounts cannot be read."`
 	Roles
 }
@@ -38,36 +40,92 @@ func (s Sums) Summarize(ctx context.Context, payments []Payment) error {
 	roles := roleFinder{client: s.bank.client}
 	for i := range payments {
 		p := &payments[i]
-		p.Summary = summarize(s.who, p.Parts, roles.of(ctx, p.Parts))
+		p.Summary = summarize(s.who, p, roles.of(ctx, p.Parts))
 	}
 	return nil
 }
 
-// summarize returns the summary of a stored payment's parts, or nil if there are none. A search by
-// amount must find its Amount; see summaryAmount in package client.
-func summarize(who Caller, parts []Part, roles Roles) *Summary {
-	if len(parts) == 0 {
+// PlainSummary returns the payment's summary without roles or an owner's share, which need a caller.
+// It is nil if the payment has no parts.
+func (p *Payment) PlainSummary() *Summary { return summarize(Caller{}, p, Roles{}) }
+
+// summarize returns the summary of a stored payment, or nil if it has no parts. A search by amount
+// must find its Amount; see summaryAmount in package client.
+func summarize(who Caller, p *Payment, roles Roles) *Summary {
+	if len(p.Parts) == 0 {
 		return nil
 	}
-	parts = countedParts(parts, parts)
-	s := &Summary{Currency: parts[0].Currency, Payers: []string{}, Roles: roles}
-	for _, p := range parts {
-		if !slices.Contains(s.Payers, p.From) && netChange(parts, s.Currency, p.From).Sign() < 0 {
-			s.Payers = append(s.Payers, p.From)
-		}
-	}
+	parts := countedParts(p.Parts, p.Parts)
+	s := &Summary{Currency: parts[0].Currency, Payers: payersOf(parts), Roles: roles}
 	change := netChange(parts, s.Currency, s.Payers...)
 	s.Amount = change.Neg(change).String()
+	if p.RefundOf == "" {
+		s.From, s.To = partiesOf(parts)
+	} else {
+		s.To, s.From = partiesOf(mirrored(parts))
+	}
 	if who.Owner != "" {
 		s.Owner = ownerShare(who.Owner, parts, s.Currency, roles.FeeAccounts)
 	}
 	return s
 }
 
+// payersOf returns the accounts that pay more than they receive, in the currency of the first part.
+func payersOf(parts []Part) []string {
+	payers := []string{}
+	for _, p := range parts {
+		if netChange(parts, parts[0].Currency, p.From).Sign() < 0 {
+			payers = appendNew(payers, p.From)
+		}
+	}
+	return payers
+}
+
+// partiesOf returns who pays whom in a payment. Neither list is empty.
+func partiesOf(parts []Part) (from, to []string) {
+	from = payersOf(parts)
+	if len(from) == 0 { // the money goes round in a circle, or a refused transfer has no amount
+		from = []string{parts[0].From}
+	}
+	for _, p := range parts {
+		isPaid := slices.ContainsFunc(parts, func(other Part) bool { return other.To == p.From })
+		passedOn := isCompany(p.To) && isPaid && !slices.Contains(from, p.From)
+		exchanged := p.To == exchangeName && isExchange(parts)
+		if !passedOn && !exchanged {
+			to = appendNew(to, p.To)
+		}
+	}
+	if len(to) == 0 {
+		to = []string{parts[0].To}
+	}
+	return from, to
+}
+
+// mirrored returns the parts of a refund in the direction in which they were paid.
+func mirrored(parts []Part) []Part {
+	parts = slices.Clone(parts)
+	for i, p := range parts {
+		parts[i].From, parts[i].To = p.To, p.From
+	}
+	return parts
+}
+
+func appendNew(names []string, name string) []string {
+	if slices.Contains(names, name) {
+		return names
+	}
+	return append(names, name)
+}
+
+// exchangeName is the company account through which currencies are exchanged.
+const exchangeName = "@fx"
+
+func isCompany(name string) bool { return strings.HasPrefix(name, "@") }
+
 // countedParts returns those parts of a payment, or of its refunds, that count as paid. What the
 // company books between its own accounts beside a customer's payment does not.
 func countedParts(parts, payment []Part) []Part {
-	hasCustomer := func(p Part) bool { return !strings.HasPrefix(p.From, "@") || !strings.HasPrefix(p.To, "@") }
+	hasCustomer := func(p Part) bool { return !isCompany(p.From) || !isCompany(p.To) }
 	if !slices.ContainsFunc(payment, hasCustomer) {
 		return parts
 	}
@@ -88,16 +146,24 @@ func netChange(parts []Part, currency client.Currency, accounts ...string) *big.
 	return change
 }
 
-// ownerShare returns nil if a part names none of the owner's accounts. An owner sees only its own
-// parts, so a number then stands in for a name, and the share would be wrong.
-func ownerShare(owner string, parts []Part, currency client.Currency, feeAccounts []string) *OwnerShare {
-	var own []string
+// ownAccounts returns nil if a part names none of the owner's accounts. An owner sees only its own
+// parts, so a number then stands in for a name, and any sum would be wrong.
+func ownAccounts(owner string, parts []Part) (own []string) {
 	for _, p := range parts {
 		sides := slices.DeleteFunc([]string{p.From, p.To}, func(name string) bool { return shard.OwnerOf(name) != owner })
 		if len(sides) == 0 {
 			return nil
 		}
 		own = append(own, sides...)
+	}
+	return own
+}
+
+// ownerShare returns nil if ownAccounts does.
+func ownerShare(owner string, parts []Part, currency client.Currency, feeAccounts []string) *OwnerShare {
+	own := ownAccounts(owner, parts)
+	if own == nil {
+		return nil
 	}
 	net := netChange(parts, currency, own...)
 	fees := netChange(parts, currency, "@fees")

@@ -2,7 +2,6 @@ package bank
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -37,8 +36,24 @@ func TestSummaryHasWhatItsPayersPaid(t *testing.T) {
 		{"shop", "ana shop 60, shop @fees 2, shop @sales 3", "[ana] 60 &{57 -2 55 -5 60}"},
 		{"shop", "ana 3001 60", "[ana] 60 <nil>"},
 	} {
-		s := summarize(Caller{Owner: c.owner}, partsFrom(c.parts), Roles{FeeAccounts: []string{"@fees", "@sales"}})
+		s := summarize(Caller{Owner: c.owner}, &Payment{Parts: partsFrom(c.parts)}, Roles{FeeAccounts: []string{"@fees", "@sales"}})
 		require.Equal(t, c.want, fmt.Sprintf("%v %s%s %v", s.Payers, s.Amount, s.Currency, s.Owner), c.parts)
+	}
+}
+
+func TestSummarySaysWhoPaysWhom(t *testing.T) {
+	for name, c := range map[string]struct{ parts, refundOf, want string }{
+		"a fee that comes first": {"shop @fees 3, ana shop 60", "", "[ana] [shop]"},
+		"the payer's own fee":    {"ana shop 60, ana @fees 3", "", "[ana] [shop @fees]"},
+		"a card sale with VAT":   {"@world shop 60, shop @vat 9", "", "[@world] [shop]"},
+		"postage":                {"ana shop 60, shop post 5", "", "[ana] [shop post]"},
+		"an exchange":            {"ana:eur @fx 10 EUR, @fx ana:usd 11 USD", "", "[ana:eur] [ana:usd]"},
+		"a circle":               {"ana bo 5, bo ana 5", "", "[ana] [bo ana]"},
+		"a refund with its fee":  {"@fees shop 3, shop ana 60", "order", "[shop] [ana]"},
+	} {
+		p := Payment{Parts: partsFrom(c.parts), RefundOf: c.refundOf}
+		s := p.PlainSummary()
+		require.Equal(t, c.want, fmt.Sprint(s.From, s.To), name)
 	}
 }
 
@@ -64,28 +79,5 @@ func TestPaymentSumsCountEachCommittedTransferOnce(t *testing.T) {
 		}
 		want += ", ana -60 -80, @scheme 67 84, @costs -2 0, bo -5 -4"
 		require.Equal(t, want, got, "payer %q", payer)
-	}
-}
-
-func TestTotalsByRoleCountTheBuiltInAccountsOnce(t *testing.T) {
-	day := client.PeriodTotal{Payouts: "5", Fees: "1",
-		ToCompany: client.TypeTotals{Asset: "50", Revenue: "12"}, FromCompany: client.TypeTotals{Revenue: "2"}}
-	for want, types := range map[string]map[string]client.AccountType{
-		"50 10": {"@world": client.Asset, "@fees": client.Revenue},
-		"55 11": {"@world": client.Equity, "@fees": client.Liability},
-	} {
-		payouts, fees := totalsByRole(&day, types)
-		require.Equal(t, want, payouts+" "+fees, "%v", types)
-	}
-}
-
-func TestOwnersBalanceIsWholeOrAbsent(t *testing.T) {
-	accounts := []client.AccountInfo{{Currency: "EUR", Balance: "50"}, {Currency: "USD", Balance: "7"}, {Currency: "EUR", Balance: "-8"}}
-	days := []client.PeriodTotal{
-		{Date: "2026-05-03", Currency: "EUR", Volume: "99", Fees: "9", Payouts: "20"},
-		{Date: "2026-05-04", Currency: "EUR", Volume: "30", Fees: "1", Payouts: "5"},
-	}
-	for copies, want := range map[int]string{1: "[{EUR 42 29 25} {USD 7 0 0}]", maxSummedAccounts: "[{EUR  29 25} {USD  0 0}]"} {
-		require.Equal(t, want, fmt.Sprint(ownerMoney(slices.Repeat(accounts, copies), days, "2026-05-04", nil)))
 	}
 }

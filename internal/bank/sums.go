@@ -5,14 +5,8 @@ import (
 	"errors"
 	"math/big"
 	"slices"
-	"time"
 
 	"raftbank/client"
-)
-
-const (
-	maxSummedAccounts = 1024 // of one owner
-	payoutDays        = 30
 )
 
 // Sums adds up what one caller may see of several payments or accounts. Amounts are minor units.
@@ -85,7 +79,7 @@ func sumPayments(payments []Payment, payer string) PaymentSums {
 			continue
 		}
 		if first == nil {
-			first = summarize(Caller{}, p.Parts, Roles{})
+			first = p.PlainSummary()
 		}
 		byKey[p.Key] = p.Parts
 		paid = append(paid, p.Parts...)
@@ -132,81 +126,6 @@ func sharesOf(all []Part, byKey map[client.ID][]Part) []Share {
 		}
 	}
 	return shares
-}
-
-// OwnerSums is the money of one owner.
-type OwnerSums struct {
-	Currencies []OwnerMoney `json:"currencies"`
-	PayoutDays int          `json:"payout_days"` // today included
-	client.Coverage
-}
-
-// OwnerMoney is an owner's money in one currency.
-type OwnerMoney struct {
-	Currency    client.Currency `json:"currency,omitempty"`
-	Balance     string          `json:"balance,omitempty"` // absent above maxSummedAccounts
-	EarnedToday string          `json:"earned_today"`      // after fees and refunds
-	PaidOut     string          `json:"paid_out"`
-}
-
-// OfOwner adds up the accounts of the caller's owner, if it has one. Days are in now's time zone.
-// The sums may be incomplete, as their Coverage says.
-// Errors: those of Accounts.List and Bank.Totals.
-func (s Sums) OfOwner(ctx context.Context, now time.Time) (OwnerSums, error) {
-	if s.who.Owner == "" {
-		return OwnerSums{Currencies: []OwnerMoney{}}, s.who.need(rightRead)
-	}
-	var accounts []client.AccountInfo
-	q := client.AccountQuery{Limit: 256}
-	for more := true; more && len(accounts) <= maxSummedAccounts; more = q.After != "" {
-		page, next, err := s.bank.Accounts(s.who).List(ctx, q)
-		if err != nil {
-			return OwnerSums{}, err
-		}
-		accounts = append(accounts, page...)
-		q.After = next
-	}
-	today := now.Format(time.DateOnly)
-	firstDay := time.Date(now.Year(), now.Month(), now.Day()-payoutDays+1, 0, 0, 0, 0, time.UTC)
-	totals, err := s.bank.Totals(ctx, s.who, client.TotalsQuery{
-		From: firstDay.Format(time.DateOnly), To: today, Location: now.Location(), Interval: client.ByDay, AllowPartial: true,
-	})
-	if err != nil {
-		return OwnerSums{}, err
-	}
-	types, err := s.bank.client.AccountTypes(ctx)
-	if err != nil {
-		return OwnerSums{}, err
-	}
-	return OwnerSums{ownerMoney(accounts, totals.Totals, today, types), payoutDays, totals.Coverage}, nil
-}
-
-func ownerMoney(accounts []client.AccountInfo, days []client.PeriodTotal, today string, types map[string]client.AccountType) []OwnerMoney {
-	all := []OwnerMoney{}
-	in := func(currency client.Currency) *OwnerMoney {
-		i := slices.IndexFunc(all, func(m OwnerMoney) bool { return m.Currency == currency })
-		if i < 0 {
-			i = len(all)
-			all = append(all, OwnerMoney{Currency: currency, EarnedToday: "0", PaidOut: "0"})
-		}
-		return &all[i]
-	}
-	for i := range accounts {
-		m := in(client.Currency(accounts[i].Currency))
-		if len(accounts) <= maxSummedAccounts {
-			m.Balance = Plus(m.Balance, accounts[i].Balance)
-		}
-	}
-	for i := range days {
-		day := &days[i]
-		m := in(day.Currency)
-		payouts, fees := totalsByRole(day, types)
-		m.PaidOut = Plus(m.PaidOut, payouts)
-		if day.Date == today {
-			m.EarnedToday = Minus(day.Volume, fees)
-		}
-	}
-	return all
 }
 
 // Plus adds two signed amounts as package client writes them. An empty one is zero.

@@ -2,6 +2,7 @@ package opsclient
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"raftbank/client"
@@ -63,6 +64,10 @@ func Wrap(c *client.Client) *Client {
 		private:   p,
 	}}
 }
+
+// BankID returns the id of the bank that the client has reached most recently, or zeros if it has
+// reached no server. A restore changes the id.
+func (c *Client) BankID() string { return fmt.Sprintf("%x", c.view.Bank()) }
 
 // Open is client.OpenWith followed by Wrap.
 func Open(ctx context.Context, servers string, o client.Options) (*Client, error) {

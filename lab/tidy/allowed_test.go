@@ -13,7 +13,7 @@ var allowedCalls = []allowance{
 	},
 	{
 		why:   "the clusters' health belongs to no account",
-		calls: "Client.Ready Client.Status Client.Capacity Client.Forecast Client.InDoubt",
+		calls: "Client.BankID Client.Ready Client.Status Client.Capacity Client.Forecast Client.InDoubt",
 	},
 	{
 		why:   "an audit covers the whole bank, and is the same for every caller",

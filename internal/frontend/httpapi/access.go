@@ -58,6 +58,8 @@ var forOwners = map[string]bool{
 	"GET /console/login":                          true,
 	"GET /console/order":                          true,
 	"GET /console/shop":                           true,
+	"GET /console/shop/{list}":                    true,
+	"GET /console/statement/{account}":            true,
 	"GET /v1/currencies/{currency}":               true,
 	"GET /v1/accounts":                            true,
 	"GET /v1/accounts/{account}":                  true,
@@ -109,6 +111,9 @@ var rights = map[string]right{
 	"GET /console/activity":                       read,
 	"GET /console/order":                          read,
 	"GET /console/shop":                           read,
+	"GET /console/shop/{list}":                    read,
+	"GET /console/statement/{account}":            read,
+	"GET /console/ranking":                        read,
 	"GET /console/owed":                           read,
 	"GET /console/in-doubt":                       read,
 	"GET /console/seen/{id}":                      read,
@@ -192,6 +197,9 @@ func (a *API) admit(r *http.Request, need right) (tokens.Holder, *Problem) {
 		return noHolder, a.admitLocal(r)
 	}
 	token := tokenOf(r)
+	if token == "" && r.Header[consolePathHeader] != nil {
+		return noHolder, newProblem(codeUnauthorized, "you are not signed in, or your session has ended")
+	}
 	if token == "" {
 		return noHolder, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
 			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", need.alternatives()[0])
@@ -280,6 +288,9 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 	isLogged := a.requests != nil && need != open
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		holder, p := a.admit(r, need)
+		if p == nil && need != open {
+			p = a.checkSession(r, holder)
+		}
 		if isLogged {
 			a.logRefusedToken(r, p)
 			var logged *loggedRequest

@@ -69,8 +69,8 @@ type accountsAnswer struct {
 	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last."`
 }
 
-// entriesRequest selects a page of an account's statement.
-type entriesRequest struct {
+// EntriesRequest selects a page of an account's statement.
+type EntriesRequest struct {
 	AccountPath
 	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
 	After    string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster, currency and posted, unless you set them again."`
@@ -260,7 +260,7 @@ func readProblem(err error) *Problem {
 	return problemOf(err)
 }
 
-func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[bank.Statement], error) {
+func (a *API) getEntries(ctx context.Context, in *EntriesRequest) (*body[bank.Statement], error) {
 	if !in.From.IsZero() && !in.To.IsZero() && !in.From.Before(in.To) {
 		return nil, invalid("query.from: must be earlier than query.to")
 	}

@@ -113,17 +113,7 @@ func New(o Options) *API {
 	if tcp, ok := o.Listen.(*net.TCPAddr); ok {
 		a.local = tcp.IP.IsLoopback()
 	}
-	config := huma.DefaultConfig("raftbank", o.Version)
-	config.Components.Schemas = huma.NewMapRegistry(schemaPrefix, schemaName)
-	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[bank.Payment](), reflect.TypeFor[transferAnswer]())
-	config.CreateHooks = nil                     // the default hooks add $schema to every response
-	config.DocsPath, config.SchemasPath = "", "" // huma's page loads from the internet; see documentation.go
-	config.OpenAPIPath = ""
-	setFormats(&config)
-	config.RejectUnknownQueryParameters = true
-	config.AllowAdditionalPropertiesByDefault = true // responses may gain fields; request types opt out with a tag
-	api := huma.NewAPI(config, humago.NewAdapter(a, ""))
-	api.UseMiddleware(a.serveExport)
+	api := a.newRouter(o.Version)
 	a.accountRoutes(api)
 	a.transferRoutes(api)
 	a.refundRoute(api)
@@ -148,8 +138,25 @@ func New(o Options) *API {
 	})
 	a.loginRoutes()
 	a.consoleSumRoutes()
+	a.consoleListRoutes(a.newRouter(o.Version)) // a router of their own keeps them out of the OpenAPI document
 	a.HandleFunc("/", a.serveUnmatched)
 	return a
+}
+
+// newRouter returns an empty set of operations, which a serves.
+func (a *API) newRouter(version string) huma.API {
+	config := huma.DefaultConfig("raftbank", version)
+	config.Components.Schemas = huma.NewMapRegistry(schemaPrefix, schemaName)
+	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[bank.Payment](), reflect.TypeFor[transferAnswer]())
+	config.CreateHooks = nil                     // the default hooks add $schema to every response
+	config.DocsPath, config.SchemasPath = "", "" // huma's page loads from the internet; see documentation.go
+	config.OpenAPIPath = ""
+	setFormats(&config)
+	config.RejectUnknownQueryParameters = true
+	config.AllowAdditionalPropertiesByDefault = true // responses may gain fields; request types opt out with a tag
+	api := huma.NewAPI(config, humago.NewAdapter(a, ""))
+	api.UseMiddleware(a.serveExport)
+	return api
 }
 
 // route registers an operation. codes are its error codes beyond the common ones (see answers). An

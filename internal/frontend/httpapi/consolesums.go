@@ -29,7 +29,7 @@ func (a *API) consoleSumRoutes() {
 			p.write(w)
 			return
 		}
-		sums, err := a.payments.Sums(callerOf(r.Context())).OfOwner(r.Context(), time.Now().In(zone))
+		sums, err := a.payments.Shop(callerOf(r.Context())).Sums(r.Context(), time.Now().In(zone))
 		writeSums(w, sums, err)
 	})
 }

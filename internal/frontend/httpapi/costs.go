@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"raftbank/client"
 )
 
 // limiters are all the quotas of a client server. Each is divided among token names by the rule of
@@ -99,9 +101,11 @@ func listBytes(r *http.Request) int {
 		return byDefault
 	}
 	switch r.Pattern {
-	case "GET /v1/totals", "GET /console/order", "GET /console/shop":
+	case "GET /v1/totals", "GET /console/order":
 		return 1000 * plainItemBytes
-	case "GET /v1/accounts/{account}/entries", "GET /v1/transfers", "GET /v1/holds":
+	case "GET /console/shop":
+		return client.MaxSearchLimit * textItemBytes
+	case "GET /v1/accounts/{account}/entries", "GET /v1/transfers", "GET /v1/holds", "GET /console/statement/{account}", "GET /console/shop/{list}":
 		return limit(50) * textItemBytes
 	case "GET /v1/accounts/{account}/holds":
 		return 256 * textItemBytes
@@ -111,7 +115,7 @@ func listBytes(r *http.Request) int {
 		return 256 * plainItemBytes
 	case "GET /v1/audits/{audit}/balances":
 		return limit(1000) * plainItemBytes
-	case "GET /v1/accounts", "GET /v1/books/journal":
+	case "GET /v1/accounts", "GET /v1/books/journal", "GET /console/ranking":
 		return limit(100) * textItemBytes
 	case "GET /v1/accounts/{account}/changes", "GET /v1/audits/{audit}/accounts":
 		return limit(256) * plainItemBytes

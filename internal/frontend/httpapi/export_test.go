@@ -157,9 +157,9 @@ func (b *twoPages) Search(_ context.Context, q client.SearchQuery) (client.Searc
 
 func TestExportOfASearchHasOneLinePerPayment(t *testing.T) {
 	_, text, _ := send(t, newAPI(&twoPages{testBank: newBank(t)}), request("GET", "/v1/transfers?reference=4711", "", "Accept: text/csv"))
-	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total,sent_id,effective_date,overdraw,forced,actor_by,actor_via,uuid
-2026-05-03T12:01:00.000000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,01000000-0000-0000-0000-000000000000
-2026-05-03T12:02:00.000000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,01000000-0000-0000-0000-000000000000
+	want := `time,id,key,status,from,to,amount,currency,reference,value_date,metadata,parts,hold,refund_of,total,sent_id,effective_date,overdraw,forced,actor_by,actor_via,uuid,summary_from,summary_to,summary_amount,summary_currency
+2026-05-03T12:01:00.000000000Z,K,K,committed,ann:eur,bob:eur + 2,10.50,EUR,'+4711,,,ann:eur -> bob:eur 9.00 EUR + ann:eur -> 2 1.50 EUR,,,10.50,,,,,,,01000000-0000-0000-0000-000000000000,ann:eur,bob:eur + 2,10.50,EUR
+2026-05-03T12:02:00.000000000Z,K,K,committed,ann:eur,1,1.00,EUR,'+4711,,,ann:eur -> 1 1.00 EUR + 1 -> ann:usd 1.10 USD,,,1.00,,,,,,,01000000-0000-0000-0000-000000000000,ann:eur,1 + ann:usd,1.00,EUR
 `
 	if got := strings.ReplaceAll(text, client.ID{1}.String(), "K"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)

@@ -64,6 +64,9 @@ var exportForms = map[string]exportForm{
 	"getIncomeStatement":  {List: lists.IncomeStatement, name: "income-statement", convert: typed(incomeRows)},
 	"getBalanceSheet":     {List: lists.BalanceSheet, name: "balance-sheet", convert: typed(balanceRows)},
 	"listGroupAccounts":   {List: lists.GroupAccounts, name: "group", pageSize: client.MaxGroupPage, convert: typed(groupRows)},
+	"consoleStatement":    {List: lists.Statement, name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(selectedRows)},
+	"consoleRanking":      {List: lists.Accounts, name: "ranking", pageSize: rankingSize, convert: typed(accountRows)},
+	"consoleShop":         {List: lists.ShopLines, name: "transfers", pageSize: 1000, reversed: true, partial: true, convert: typed(shopRows)},
 	"listJournal":         {List: lists.Journal, name: "journal", pageSize: client.MaxJournalPage, hledger: true, convert: typed(journalRows)},
 }
 
@@ -77,6 +80,8 @@ func exportFormOf(c huma.Context) (exportForm, bool) {
 		form.List, form.name = lists.DeclinedHolds, "declined-holds"
 	case declined && id == "searchTransfers":
 		form.List, form.name = lists.DeclinedTransfers, "declined-transfers"
+	case id == "consoleStatement" && c.Query("kind") == string(bank.PendingEntries):
+		form.List = lists.PendingEntries
 	}
 	return form, ok
 }
@@ -99,15 +104,22 @@ func rowsOf[T any](items []T, convert func(*T) lists.Row) []lists.Row {
 
 // statementRows keeps only the entries that moved money, at their commit times, so that each payment
 // has one line and the amounts add up to the balance.
-func statementRows(_ context.Context, e *export, page *bank.Statement) (rows []lists.Row, next string) {
+func statementRows(ctx context.Context, e *export, page *bank.Statement) (rows []lists.Row, next string) {
+	page.Select(bank.EntryFilter{})
+	return selectedRows(ctx, e, page)
+}
+
+func selectedRows(_ context.Context, e *export, page *bank.Statement) (rows []lists.Row, next string) {
 	e.provisional = e.provisional || page.Provisional
 	for _, x := range page.Entries {
-		if x.Result == client.LinePosted || x.Result == client.LineOpening {
-			x.Time, x.Counterparty = cmp.Or(x.CommittedAt, x.Time), cmp.Or(lists.Counterparties(page.Name, x.Parts), x.Counterparty)
-			rows = append(rows, e.format.Entry(&x, page.Currency))
-		}
+		x.Time, x.Counterparty = cmp.Or(x.CommittedAt, x.Time), cmp.Or(lists.Counterparties(page.Name, x.Parts), x.Counterparty)
+		rows = append(rows, e.format.Entry(&x, page.Currency))
 	}
 	return rows, page.Next
+}
+
+func shopRows(_ context.Context, e *export, page *shopAnswer) ([]lists.Row, string) {
+	return rowsOf(page.Lines, e.format.ShopLine), page.Next
 }
 
 func accountRows(_ context.Context, e *export, page *accountsAnswer) ([]lists.Row, string) {

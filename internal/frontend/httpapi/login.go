@@ -1,7 +1,10 @@
 package httpapi
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -52,22 +55,43 @@ type consoleUser struct {
 	// Via names this client server's own token. The bank records it as the actor's "via" for every
 	// change that is made through this server.
 	Via string `json:"via,omitempty"`
+	// Bank is the id of the bank, under which the browser keeps its unfinished requests.
+	Bank string `json:"bank,omitempty"`
+	// Session is what the page sends in sessionHeader.
+	Session string `json:"session,omitempty"`
+}
+
+// sessionHeader says for which user and bank a page of the console was loaded. All tabs of a browser
+// share one cookie, so a request may have another user's token than its page shows.
+const sessionHeader = "Raftbank-Console-Session"
+
+// sessionOf returns a digest of the bank, and of all that the console shows about a user.
+func (a *API) sessionOf(h tokens.Holder) string {
+	digest := sha256.Sum256(fmt.Appendf(nil, "%s %q %q %q %q %q", a.bank.BankID(), h.Name, h.Owner, h.Rights, h.PaysFrom, h.UpTo))
+	return hex.EncodeToString(digest[:16])
+}
+
+// checkSession refuses a request from a page that was loaded for another user or bank.
+func (a *API) checkSession(r *http.Request, holder tokens.Holder) *Problem {
+	if loaded := r.Header[sessionHeader]; loaded != nil && loaded[0] != a.sessionOf(holder) {
+		return newProblem(codePrecondition, "this page was loaded for another user or bank; reload it")
+	}
+	return nil
 }
 
 // loginRoutes adds the routes with which a browser exchanges a token for an HttpOnly cookie, and
 // signs out.
 func (a *API) loginRoutes() {
 	a.HandleFunc("GET /console/login", func(w http.ResponseWriter, r *http.Request) {
-		if a.verify == nil {
-			writeUser(w, consoleUser{})
-			return
+		var holder tokens.Holder
+		if a.verify != nil {
+			var err error
+			if holder, err = a.verifyFor(r, tokenOf(r)); err != nil { // it may have expired since admit checked it
+				refusedToken(err).write(w)
+				return
+			}
 		}
-		holder, err := a.verifyFor(r, tokenOf(r))
-		if err != nil { // the token may have expired since admit checked it
-			refusedToken(err).write(w)
-			return
-		}
-		user := consoleUser{Holder: holder}
+		user := consoleUser{Holder: holder, Bank: a.bank.BankID(), Session: a.sessionOf(holder)}
 		if a.ownName != nil && holder.Owner == "" { // owners never see actors
 			user.Via = a.ownName()
 		}

@@ -41,6 +41,7 @@ const (
 
 const (
 	actorFields     = " actor_by actor_via"
+	summaryFields   = "summary_from summary_to #summary_amount summary_currency"
 	holdActorFields = actorFields + " end_actor_by end_actor_via"
 )
 
@@ -56,7 +57,7 @@ var (
 	// command line has the columns pending and reason.
 	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "").with("uuid")
 	// Payments has a row for each part on the command line, and for each payment in HTTP.
-	Payments    = define(paymentFields, findColumns, transferColumns).with("uuid")
+	Payments    = define(paymentFields, findColumns, transferColumns).with("uuid").with(strings.Fields(summaryFields)...)
 	FoundHolds  = define(holdFields+holdActorFields, findColumns, "").with("uuid")
 	ActiveHolds = define(holdFields+holdActorFields, "from to #amount #captured #rest currency status until id", "").with("uuid")
 	Accounts    = define(accountFields, "", "")
@@ -66,7 +67,11 @@ var (
 	Events      = define(eventFields, "", "").with("uuid")
 
 	DeclinedHolds     = define(holdFields+" reason"+actorFields, findColumns, "").with("#available", "uuid")
-	DeclinedTransfers = define(paymentFields+" reason reason_account", findColumns, transferColumns).with("#available", "uuid")
+	DeclinedTransfers = define(paymentFields+" reason reason_account", findColumns, transferColumns).with("#available", "uuid").with(strings.Fields(summaryFields)...)
+
+	// Only the console exports these two.
+	PendingEntries = Statement.with("#pending")
+	ShopLines      = Payments.with("#gross", "#fees", "#net", "net_currency")
 )
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.

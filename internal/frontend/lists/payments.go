@@ -12,13 +12,16 @@ import (
 )
 
 // PaymentParts returns a row of Payments for each part of a payment. Only the first part in each
-// currency has the total, so that the column can be added up.
+// currency has the total, and only the first row has the summary, so that the columns can be added up.
 func (f Format) PaymentParts(x *bank.Payment) []Row {
 	rows := make([]Row, len(x.Parts))
 	for i, p := range x.Parts {
 		row := f.movement(x, p.From, p.To, p.Amount.String(), p.Currency)
 		if slices.ContainsFunc(x.Parts[:i], func(earlier bank.Part) bool { return earlier.Currency == p.Currency }) {
 			delete(row, "total")
+		}
+		if i == 0 {
+			f.addSummary(row, x)
 		}
 		row["part"], rows[i] = fmt.Sprint(i+1), row
 	}
@@ -33,6 +36,7 @@ func (f Format) Payment(x *bank.Payment) Row {
 		amount = x.Parts[0].Amount.String() // it can be "all"
 	}
 	row := f.movement(x, from, to, amount, currency)
+	f.addSummary(row, x)
 	if len(x.Parts) > 1 {
 		var parts []string
 		for _, p := range x.Parts {
@@ -41,6 +45,29 @@ func (f Format) Payment(x *bank.Payment) Row {
 		row["parts"] = strings.Join(parts, " + ")
 	}
 	return row
+}
+
+// ShopLine returns a row of ShopLines.
+func (f Format) ShopLine(x *bank.ShopLine) Row {
+	money := f.money(string(x.Currency))
+	row := f.Payment(&x.Payment)
+	row["gross"] = money(x.Gross)
+	row["fees"] = money(x.Fees)
+	row["net"] = money(x.Net)
+	row["net_currency"] = string(x.Currency)
+	return row
+}
+
+// addSummary sets the cells that say who paid whom how much, whatever the order of the parts.
+func (f Format) addSummary(row Row, x *bank.Payment) {
+	s := x.PlainSummary()
+	if s == nil {
+		return
+	}
+	row["summary_from"] = strings.Join(s.From, " + ")
+	row["summary_to"] = strings.Join(s.To, " + ")
+	row["summary_amount"] = f.money(string(s.Currency))(s.Amount)
+	row["summary_currency"] = string(s.Currency)
 }
 
 // movement returns the row for some of a payment's money.

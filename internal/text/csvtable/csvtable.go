@@ -17,7 +17,7 @@ type Column struct {
 
 // IsAccountColumn reports whether the cells of the column with this name are accounts.
 func IsAccountColumn(name string) bool {
-	return slices.Contains([]string{"account", "name", "from", "to", "counterparty", "from_name", "to_name"}, name)
+	return slices.Contains([]string{"account", "name", "from", "to", "counterparty", "from_name", "to_name", "summary_from", "summary_to"}, name)
 }
 
 // Writer writes the rows of one table. It buffers them until Flush.

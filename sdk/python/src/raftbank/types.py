@@ -1182,25 +1182,34 @@ class SplitStatus(TypedDict):
     stage: str
 
 
-class TransferSummary(TypedDict):
-    """Who pays how much, or would if the transfer committed. Parts between two company accounts
-    count only if it has no others."""
-
-    # What the payers pay in net, in minor units.
-    amount: int
-    # The currency of the first part that counts. Parts in other currencies are left out.
-    currency: NotRequired[str]
-    # Those of its accounts that receive fees: @fees, and the revenue accounts that the company
-    # has added.
-    fee_accounts: NotRequired[list[str]]
-    # Those of its accounts from which top-ups come and to which payouts go: @world, and the
-    # asset accounts that the company has added.
-    outside_accounts: NotRequired[list[str]]
-    # Only for a token with an owner. It is absent while the names of the accounts cannot be
-    # read.
-    owner: NotRequired[OwnerShare]
-    # The accounts that pay more than they receive.
-    payers: list[str]
+TransferSummary = TypedDict(
+    "TransferSummary",
+    {
+        # What the payers pay in net, in minor units.
+        "amount": int,
+        # The currency of the first part that counts. Parts in other currencies are left out.
+        "currency": NotRequired[str],
+        # Those of its accounts that receive fees: @fees, and the revenue accounts that the company
+        # has added.
+        "fee_accounts": NotRequired[list[str]],
+        # The accounts that the console shows as paying. For a refund, they are the 'to' of the
+        # parts that go back.
+        "from": NotRequired[list[str]],
+        # Those of its accounts from which top-ups come and to which payouts go: @world, and the
+        # asset accounts that the company has added.
+        "outside_accounts": NotRequired[list[str]],
+        # Only for a token with an owner. It is absent while the names of the accounts cannot be
+        # read.
+        "owner": NotRequired[OwnerShare],
+        # The accounts that pay more than they receive.
+        "payers": list[str],
+        # The accounts that the console shows as paid. It leaves out a company account to which a
+        # payee passes money on, as with a fee.
+        "to": NotRequired[list[str]],
+    },
+)
+"""Who pays how much, or would if the transfer committed. Parts between two company accounts
+count only if it has no others."""
 
 
 class ClusterPastAudit(TypedDict):

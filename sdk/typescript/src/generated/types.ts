@@ -2313,12 +2313,16 @@ interface components {
             currency?: string;
             /** @description Those of its accounts that receive fees: @fees, and the revenue accounts that the company has added. */
             fee_accounts?: string[];
+            /** @description The accounts that the console shows as paying. For a refund, they are the 'to' of the parts that go back. */
+            from?: string[];
             /** @description Those of its accounts from which top-ups come and to which payouts go: @world, and the asset accounts that the company has added. */
             outside_accounts?: string[];
             /** @description Only for a token with an owner. It is absent while the names of the accounts cannot be read. */
             owner?: components["schemas"]["OwnerShare"];
             /** @description The accounts that pay more than they receive. */
             payers: string[];
+            /** @description The accounts that the console shows as paid. It leaves out a company account to which a payee passes money on, as with a fee. */
+            to?: string[];
         } & {
             [key: string]: unknown;
         };
