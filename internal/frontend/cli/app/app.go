@@ -106,7 +106,7 @@ type Backend interface {
 type DemoControls interface {
 	sandbox.Faults
 	Grow(ctx context.Context, args []string) (string, error)
-	BeginScene(shell.Line) (end func())
+	BeginScene(shell.Line) (end func(exitCode int))
 }
 
 // connected is a client with the topology that it has learned from the servers.

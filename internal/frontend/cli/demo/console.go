@@ -20,8 +20,8 @@ import (
 )
 
 // ServeConsole adds the demo's routes for the console, and runs a small marketplace while the
-// console's overview is open. observe receives the results of its payments. stop ends it.
-func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop func()) {
+// console's overview is open. It pays through shops, and observe receives the results. stop ends it.
+func (d *Demo) ServeConsole(api *httpapi.API, shops Client, observe func(client.Result)) (stop func()) {
 	var orders marketSwitch
 	orders.on.Store(d.Marketplace)
 	api.HandleFunc("GET /demo", func(w http.ResponseWriter, r *http.Request) {
@@ -41,10 +41,7 @@ func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop
 		writeJSON(w, http.StatusOK, d.History.Report(r.Context(), number))
 	})
 	api.HandleFunc("GET /demo/recording", d.serveRecording)
-	m := newMarket(d.Client, func(r client.Result) {
-		d.History.Ignore(r.Transfer.ID.String())
-		observe(r)
-	})
+	m := newMarket(shops, observe, d.History.Ignore)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { orders.run(ctx, m) })
@@ -66,12 +63,25 @@ func (d *Demo) serveRecording(w http.ResponseWriter, r *http.Request) {
 // payingCommands are the shell's commands that send transfers.
 var payingCommands = []string{"Transfer", "FileTransfer", "Hold", "Refund", "Reverse", "Resolve", "Cancel", "CrashClient", "CutLeader"}
 
+// shellResults say what became of a line of the shell that has failed, by its exit code.
+var shellResults = map[int]string{
+	exit.Usage:       "The command was invalid.",
+	exit.Refused:     "The command was refused.",
+	exit.Unavailable: "UNAVAILABLE: the command was not applied.",
+	exit.Unknown:     "UNKNOWN: the client gave up before it learned the outcome.",
+}
+
 // BeginScene starts a scene of the page "Consensus" if a line sends transfers or changes servers.
 // Call end when the line has run.
-func (d *Demo) BeginScene(l shell.Line) (end func()) {
+func (d *Demo) BeginScene(l shell.Line) (end func(exitCode int)) {
+	endScene := d.beginScene(l)
+	return func(exitCode int) { endScene(shellResults[exitCode]) }
+}
+
+func (d *Demo) beginScene(l shell.Line) (end func(result string)) {
 	pays := slices.Contains(payingCommands, l.Name)
 	if !pays && !l.Fault && l.Name != shell.Grow {
-		return func() {}
+		return func(string) {}
 	}
 	title := strings.Join(append([]string{l.Name}, l.Args...), " ")
 	title, _, _ = strings.Cut(title, " --") // flags may have a reference, metadata or a token
@@ -95,15 +105,22 @@ func (d *Demo) serveLine(w http.ResponseWriter, r *http.Request) {
 }
 
 // runLine runs a fault command, Grow, or a plain Transfer.
-func (d *Demo) runLine(ctx context.Context, text string) (string, error) {
-	l, err := shell.Parse(text)
+func (d *Demo) runLine(ctx context.Context, line string) (text string, err error) {
+	l, err := shell.Parse(line)
 	if err != nil {
 		return "", err
 	}
 	if !l.Fault && l.Name != shell.Grow && l.Name != "Transfer" {
-		return "", exit.Usagef("%q is not a fault command", text)
+		return "", exit.Usagef("%q is not a fault command", line)
 	}
-	defer d.BeginScene(l)()
+	end := d.beginScene(l)
+	defer func() {
+		if err != nil {
+			end(describeFailure(err))
+		} else {
+			end(text)
+		}
+	}()
 	switch l.Name {
 	case shell.Grow:
 		return d.Grow(ctx, l.Args)
@@ -122,12 +139,12 @@ func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
 	return err == nil
 }
 
+func describeFailure(err error) string {
+	return strings.TrimSpace(err.Error() + "\n" + exit.From(err).Err.Hint)
+}
+
 func writeFailure(w http.ResponseWriter, err error) {
-	detail := err.Error()
-	if hint := exit.From(err).Err.Hint; hint != "" {
-		detail += "\n" + hint
-	}
-	writeJSON(w, http.StatusConflict, map[string]string{"title": "The command failed", "detail": detail, "code": client.CodeRefused, "retry": "no"})
+	writeJSON(w, http.StatusConflict, map[string]string{"title": "The command failed", "detail": describeFailure(err), "code": client.CodeRefused, "retry": "no"})
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {

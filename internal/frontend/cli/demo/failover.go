@@ -137,7 +137,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer d.History.Begin(scenes.Action{Title: "Kill and restart a leader under load"})()
+	defer d.History.Begin(scenes.Action{Title: "Kill and restart a leader under load"})("")
 	if err := d.Bank.Inject(ctx, "Kill", before.Server); err != nil {
 		return err
 	}

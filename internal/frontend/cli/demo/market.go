@@ -44,12 +44,13 @@ var (
 type market struct {
 	bank     Client
 	observe  func(client.Result)
+	announce func(key string) // is told of every request before it is sent
 	holdsEnd time.Time
 	accounts map[string]client.Account // by name; written only by open
 }
 
-func newMarket(bank Client, observe func(client.Result)) *market {
-	return &market{bank: bank, observe: observe, holdsEnd: time.Now().AddDate(0, 0, 7), accounts: map[string]client.Account{}}
+func newMarket(bank Client, observe func(client.Result), announce func(key string)) *market {
+	return &market{bank: bank, observe: observe, announce: announce, holdsEnd: time.Now().AddDate(0, 0, 7), accounts: map[string]client.Account{}}
 }
 
 // open opens the accounts, pays money in, and makes the orders that show holds and refunds.
@@ -82,12 +83,12 @@ func (m *market) open(ctx context.Context) error {
 func (m *market) tellStory(ctx context.Context) error {
 	mia, bookshop := m.accounts["mia:eur"], m.accounts["bookshop:eur"]
 	hold := func(order int, what string, to client.Account, cents uint64) client.Hold {
-		id, note := describe("hold", order, "", what)
+		id, note := m.describe("hold", order, "", what)
 		return client.Hold{ID: id, From: mia, To: to, Amount: client.Units(cents), End: m.holdsEnd, Note: note}
 	}
 	books := hold(storyOrder, "three books", bookshop, 64_00)
 	capture := func(suffix, what string, cents uint64, more ...client.Part) client.Capture {
-		id, note := describe("transfer", storyOrder, suffix, what)
+		id, note := m.describe("transfer", storyOrder, suffix, what)
 		return client.Capture{ID: id, Hold: books.ID, From: mia, Amount: client.Units(cents), And: more, Note: note}
 	}
 	first := capture(":1", "two books, parcel 1", 42_90,
@@ -98,7 +99,7 @@ func (m *market) tellStory(ctx context.Context) error {
 		func() (client.Result, error) { return m.bank.CaptureHold(ctx, first) },
 		func() (client.Result, error) { return m.bank.CaptureHold(ctx, second) },
 		func() (client.Result, error) {
-			return m.bank.Refund(ctx, refund(storyOrder, second.ID, "refund for a damaged book", 12_50))
+			return m.bank.Refund(ctx, m.refund(storyOrder, second.ID, "refund for a damaged book", 12_50))
 		},
 		func() (client.Result, error) {
 			return m.bank.PlaceHold(ctx, hold(storyOrder+1, "a table for tonight", m.accounts["hotel:eur"], 28_50))
@@ -120,7 +121,7 @@ func (m *market) sell(ctx context.Context, order int) {
 		suffix = ":usd"
 	}
 	buyer, shop := buyers[random.IntN(len(buyers))]+suffix, m.accounts[item.shop+suffix]
-	id, note := describe("transfer", order, "", item.name)
+	id, note := m.describe("transfer", order, "", item.name)
 	t := client.Transfer{ID: id, From: m.accounts[buyer], To: shop, Amount: client.Units(item.cents), Note: note, And: []client.Part{fee(shop, item.cents)}}
 	if item.shop == "bookshop" && order%refundEvery != 0 {
 		t.And = append(t.And, client.Part{From: t.From, To: m.accounts["courier"+suffix], Amount: client.Units(postageCents)})
@@ -129,15 +130,15 @@ func (m *market) sell(ctx context.Context, order int) {
 	case errors.Is(err, client.ErrInsufficientFunds):
 		_ = m.topUp(ctx, buyer, order)
 	case err == nil && order%refundEvery == 0:
-		_ = m.report(m.bank.Refund(ctx, refund(order, id, "refund for a late delivery", item.cents/4)))
+		_ = m.report(m.bank.Refund(ctx, m.refund(order, id, "refund for a late delivery", item.cents/4)))
 	case err == nil && order%payoutEvery == 0:
-		id, note := identify("transfer", fmt.Sprint("web-payout-", order), "Payout to "+item.shop)
+		id, note := m.identify("transfer", fmt.Sprint("web-payout-", order), "Payout to "+item.shop)
 		_ = m.report(m.bank.Transfer(ctx, client.Transfer{ID: id, From: shop, To: client.World, Amount: client.Units(item.cents / 2), Note: note}))
 	}
 }
 
 func (m *market) topUp(ctx context.Context, account string, order int) error {
-	id, note := identify("transfer", fmt.Sprintf("web-top-up-%s-%d", strings.ReplaceAll(account, ":", "-"), order), "Top-up by card")
+	id, note := m.identify("transfer", fmt.Sprintf("web-top-up-%s-%d", strings.ReplaceAll(account, ":", "-"), order), "Top-up by card")
 	return m.report(m.bank.Transfer(ctx, client.Transfer{ID: id, From: client.World, To: m.accounts[account], Amount: client.Units(topUpCents), Note: note}))
 }
 
@@ -153,22 +154,23 @@ func fee(shop client.Account, priceCents uint64) client.Part {
 	return client.Part{From: shop, To: client.Fees, Amount: client.Units(priceCents * feePercent / 100)}
 }
 
-func refund(order int, payment client.ID, what string, cents uint64) client.Refund {
-	id, note := describe("transfer", order, ":refund-1", what)
+func (m *market) refund(order int, payment client.ID, what string, cents uint64) client.Refund {
+	id, note := m.describe("transfer", order, ":refund-1", what)
 	return client.Refund{ID: id, Payment: payment, Amount: client.Units(cents), Note: note}
 }
 
 // describe returns the id and the text of a hold or transfer that belongs to an order.
-func describe(kind string, order int, suffix, what string) (client.ID, client.Note) {
-	id, note := identify(kind, fmt.Sprint("web-", order, suffix), fmt.Sprintf("Order %d: %s", order, what))
+func (m *market) describe(kind string, order int, suffix, what string) (client.ID, client.Note) {
+	id, note := m.identify(kind, fmt.Sprint("web-", order, suffix), fmt.Sprintf("Order %d: %s", order, what))
 	note.Metadata = map[string]string{"order": fmt.Sprint(order)}
 	return id, note
 }
 
-func identify(kind, text, reference string) (client.ID, client.Note) {
+func (m *market) identify(kind, text, reference string) (client.ID, client.Note) {
 	id, err := client.TextID(kind, "", text)
 	if err != nil {
 		panic("unreachable: the market's ids are valid: " + err.Error())
 	}
+	m.announce(id.String())
 	return id, client.Note{ID: text, Reference: reference}
 }

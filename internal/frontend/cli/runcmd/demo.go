@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/demo"
@@ -91,7 +92,15 @@ func runDemo(ctx context.Context, a *app.App, args demoArgs) error {
 	d := newDemo(a, bank)
 	d.Marketplace = args.Marketplace
 	d.ConsoleURL = served.ConsoleURL()
-	defer d.ServeConsole(server.API, server.Console.Observe)()
+	// With a client of its own, the marketplace never shares a request with a transfer of a scene.
+	options := server.ClientOptions
+	options.Trace = true
+	shops, err := a.Connect(clienthook.Hook{Topology: a.Topology}, options)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = shops.Close() }()
+	defer d.ServeConsole(server.API, shops, server.Console.Observe)()
 	announceDemo(d, args)
 	if args.Acts {
 		err = d.Tour(ctx)

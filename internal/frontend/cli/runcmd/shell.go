@@ -48,10 +48,11 @@ func newShell(a *app.App) *shell.Shell {
 }
 
 // runShellLine runs a line on a copy of the App, so that its flags apply to that line only.
-func runShellLine(ctx context.Context, a *app.App, line shell.Line) int {
+func runShellLine(ctx context.Context, a *app.App, line shell.Line) (code int) {
 	own := *a
 	if a.Faults != nil {
-		defer a.Faults.BeginScene(line)()
+		end := a.Faults.BeginScene(line)
+		defer func() { end(code) }()
 	}
 	if line.Fault || line.Name == shell.Grow && a.Faults != nil {
 		return runFault(ctx, &own, line)

@@ -185,7 +185,7 @@ func (f *fakeFaults) DownSince(int) time.Time { return time.Time{} }
 func (f *fakeFaults) Change(_ context.Context, fault string, n int) (string, error) {
 	return f.note("%s %d", strings.ToLower(fault), n)
 }
-func (f *fakeFaults) BeginScene(shell.Line) func() { return func() {} }
+func (f *fakeFaults) BeginScene(shell.Line) func(int) { return func(int) {} }
 func (f *fakeFaults) CutLeader(_ context.Context, args []string) (string, error) {
 	return f.note("cut leader %v", args)
 }

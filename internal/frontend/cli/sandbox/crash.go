@@ -157,6 +157,9 @@ func (b *Bank) runCrash(ctx context.Context, point int, t client.Transfer) (repo
 	case exited == nil:
 		return "", exit.Errorf(client.CodeInternal, "run the client: %v", err)
 	}
+	if b.Observer != nil {
+		b.Observer.Crashed()
+	}
 	return string(result.Outcome), nil
 }
 

@@ -15,6 +15,8 @@ import (
 type Observer interface {
 	// Fault calls inject and returns its error. label and sentence describe the fault.
 	Fault(ctx context.Context, label, sentence string, inject func() error) error
+	// Crashed is called when a client has died at its crash point.
+	Crashed()
 }
 
 // observed injects or removes a fault, through the Observer if there is one.

@@ -36,6 +36,9 @@ func (n *narrator) request(e *event, step *Step) (label, sentence string) {
 		sentence = fmt.Sprintf("Phase 2: %s forwards the signed votes to %s, which works out the outcome from them.", names(step.From), cluster)
 	case e.Message == trace.Cancel:
 		sentence = fmt.Sprintf("The client asks %s to abort the transfer, unless %[1]s has already accepted it.", cluster)
+	case e.Message == trace.Poison && n.local[e.Transfers[0].ID]:
+		label = "INQUIRE, or abort"
+		sentence = fmt.Sprintf("The client has waited long enough. It asks %s to abort the transfer, unless its log entry has been committed.", cluster)
 	case e.Message == trace.Poison:
 		label = "INQUIRE, or abort"
 		sentence = fmt.Sprintf("%s has waited long enough, but may not abort by itself, because %s could still vote YES. "+
@@ -54,14 +57,20 @@ func (n *narrator) refusal(e *event) (label, sentence string) {
 	label = human.Words(strings.ToLower(e.Refusal))
 	to := names(e.Peer)
 	remark := ""
+	isLocal := n.local[e.Transfers[0].ID]
+	isInquiry := e.Message == trace.Inquire || e.Message == trace.Poison
 	switch {
 	case e.Refusal == "LOST":
 		label = "no longer leader"
 		sentence = says(e, "tells %s that it is no longer the leader, and does not know what became of its own entry.", to)
 		remark = " A retry under the same id is safe."
+	case e.Refusal != "NOT_LEADER" && isLocal:
+		sentence = says(e, "cannot take the request of %s at the moment. That decides nothing.", to)
 	case e.Refusal != "NOT_LEADER":
 		sentence = says(e, "cannot take the request of %s at the moment. That is not a vote.", to)
-	case e.Message == trace.Inquire || e.Message == trace.Poison:
+	case isInquiry && isLocal:
+		sentence = says(e, "has no committed entry for the transfer. Only a leader can be sure that the cluster has none.")
+	case isInquiry:
 		sentence = says(e, "has no vote in its log. Any server can report a vote, but only the leader can be sure that there is none.")
 	default:
 		sentence = says(e, "tells %s that it is not the leader, so the request must go to another server.", to)
@@ -99,6 +108,8 @@ func (n *narrator) reply(e *event) (label, sentence string) {
 		return "ABORTED", says(e, "tells %s that the transfer is aborted (%s).", to, human.Words(t.Reason))
 	case t.State == "conflict":
 		return "id conflict", says(e, "tells %s that another transfer has this id.", to)
+	case n.local[t.ID]:
+		return "not committed yet", says(e, "tells %s that %s has committed no entry for the transfer. It still could, so that decides nothing.", to, cluster)
 	}
 	return "no vote yet", says(e, "tells %s that %s has not voted. It still could, so that decides nothing.", to, cluster)
 }

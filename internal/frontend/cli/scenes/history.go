@@ -53,11 +53,14 @@ type Action struct {
 	Title  string `json:"title"`
 	// Pays is set if the transfers that clients send during the action belong to that action.
 	Pays bool `json:"-"`
-	// Crashes is set if the action kills the coordinator of its transfers.
+	// Crashes is set if the action tries to kill the coordinator of its transfers.
 	Crashes bool `json:"-"`
 	Running bool `json:"running"`
+	// Result is what the command has reported. It may be empty.
+	Result string `json:"result"`
 
 	beginNs, endNs int64
+	crashed        bool // the coordinator has reached its crash point
 }
 
 // History has the recent actions and events of a bank. It is safe for concurrent use.
@@ -81,7 +84,7 @@ func NewHistory(b Bank) *History {
 }
 
 // Begin starts the scene of an action. Call end when its command has returned.
-func (h *History) Begin(a Action) (end func()) {
+func (h *History) Begin(a Action) (end func(result string)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	a.Number = 1
@@ -91,15 +94,30 @@ func (h *History) Begin(a Action) (end func()) {
 	a.Running = true
 	a.beginNs = time.Now().UnixNano()
 	h.actions = last(append(h.actions, &a), maxActions)
-	return func() {
+	return func(result string) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		a.Running = false
+		a.Result = result
 		a.endNs = time.Now().UnixNano()
 	}
 }
 
-// Ignore leaves a transfer of the demo's background load out of all scenes.
+// Crashed records that a running action has killed its coordinator. A server cannot tell that from a
+// client that exits.
+func (h *History) Crashed() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, a := range h.actions {
+		if a.Running && a.Crashes && !a.crashed {
+			a.crashed = true
+			return
+		}
+	}
+}
+
+// Ignore leaves a transfer of the demo's background load out of all scenes. Call it before the
+// transfer is sent, or it belongs to a paying action until then.
 func (h *History) Ignore(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -36,6 +36,10 @@ type narrator struct {
 	// repeated has the requests whose id a server had already recorded when it received them. The
 	// value is true until their entry is committed.
 	repeated map[request]bool
+	// local has the ids of the transfers within one cluster, which are decided without votes.
+	local map[string]bool
+	// isForeign reports whether a transfer is not part of the scene.
+	isForeign func(trace.Transfer) bool
 
 	awaitsCrash    bool // the next client that disconnects is the coordinator that was killed
 	heartbeats     uint64
@@ -65,7 +69,14 @@ func newNarrator(h *History, first, end int) *narrator {
 		topology: h.bank.Topology(), events: h.events[:end], state: h.stateAt(first),
 		lost: lostMessages(h.events, first, h.collectedNs), folded: map[int]bool{}, closed: map[connection]bool{},
 		votes: ballots{}, supporters: map[int][]int{}, written: map[int]*event{}, lastHeartbeats: map[int]uint64{},
-		rejections: map[rejection]bool{}, behind: map[int]uint64{}, repeated: map[request]bool{},
+		rejections: map[rejection]bool{}, behind: map[int]uint64{}, repeated: map[request]bool{}, local: map[string]bool{},
+	}
+	for i := range end {
+		if e := &h.events[i]; e.Message == trace.TransferRequest {
+			for _, t := range e.Transfers {
+				n.local[t.ID] = true
+			}
+		}
 	}
 	n.terms = newRivalTerms(n.topology, n.state, h.events[first:end])
 	for i := first; i < end; i++ {
@@ -129,9 +140,21 @@ func (n *narrator) narrate(i int) []*Step {
 	return n.catchUp(e, steps)
 }
 
+// ownPart returns an event without the foreign transfers that share it with those of the scene. If
+// all are foreign, it keeps them, so that its steps have their ids and are left out.
+func (n *narrator) ownPart(e *event) *event {
+	own := *e
+	own.Transfers = slices.DeleteFunc(slices.Clone(e.Transfers), n.isForeign)
+	if len(own.Transfers) == 0 {
+		return e
+	}
+	own.Count -= len(e.Transfers) - len(own.Transfers)
+	return &own
+}
+
 // describe returns the steps of the event at a position.
 func (n *narrator) describe(i int) []*Step {
-	e := &n.events[i]
+	e := n.ownPart(&n.events[i])
 	var step *Step
 	switch e.Kind {
 	case faultEvent:
@@ -191,14 +214,14 @@ func (n *narrator) sent(i int) *Step {
 	if n.folded[i] {
 		return nil
 	}
-	e := &n.events[i]
+	e := n.ownPart(&n.events[i])
 	step := &Step{Style: CommitMessage, From: e.Server, ids: transferIDs(e.Transfers)}
 	for j := i; j < len(n.events); j++ {
 		next := &n.events[j]
 		if next.Server != e.Server {
 			continue
 		}
-		if j > i && (!isCopy(e, next) || slices.Contains(step.To, next.Peer)) {
+		if j > i && (!isCopy(&n.events[i], next) || slices.Contains(step.To, next.Peer)) {
 			break
 		}
 		n.folded[j] = true

@@ -226,7 +226,7 @@ var entryContents = map[trace.EntryKind]string{
 	trace.TransferEntry:  "the transfer",
 	trace.PrepareEntry:   "the PREPARE",
 	trace.FinishEntry:    "the FINISH",
-	trace.TombstoneEntry: "a tombstone: a NO vote without a PREPARE",
+	trace.TombstoneEntry: "a tombstone, which blocks the transfer's id",
 	trace.OtherEntry:     "bookkeeping",
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/internal/server/trace"
@@ -22,7 +23,7 @@ const Client = 0
 // Scene is what happened after an action.
 type Scene struct {
 	Action
-	// Topic names what the steps show, such as "Election". It may be empty.
+	// Topic names what the steps show, such as "Election", or else the action's command.
 	Topic  string   `json:"topic"`
 	Before []Server `json:"before"`
 	Steps  []*Step  `json:"steps"`
@@ -129,18 +130,20 @@ func (s *selection) includes(step *Step, timeNs int64) bool {
 func (h *History) selectionFor(i int) selection {
 	a := h.actions[i]
 	s := selection{own: map[string]bool{}, foreign: map[string]bool{}, nextNs: math.MaxInt64, endNs: math.MaxInt64}
-	for _, id := range h.background {
+	for _, id := range h.sentBetween(0, math.MaxInt64) { // also by other clients, such as the console's forms
 		s.foreign[id] = true
 	}
-	for _, id := range h.sentDuring(i) {
-		s.own[id] = !s.foreign[id]
-	}
-	for j := range h.actions {
-		if j > i || a.Pays { // a fault's scene shows what becomes of earlier transfers
-			for _, id := range h.sentDuring(j) {
-				s.foreign[id] = true
-			}
+	for j := 0; j < i && !a.Pays; j++ { // a fault's scene shows what becomes of earlier transfers
+		for _, id := range h.sentDuring(j) {
+			s.foreign[id] = false
 		}
+	}
+	for _, id := range h.sentDuring(i) {
+		s.own[id] = true
+	}
+	for _, id := range h.background {
+		s.foreign[id] = true
+		delete(s.own, id)
 	}
 	if a.Running {
 		return s
@@ -181,7 +184,7 @@ func (h *History) finishedNs(s *selection, fromNs int64) int64 {
 
 // sentDuring returns the ids of the transfers that clients began during h.actions[n], if it pays. If
 // two such actions overlap, a transfer belongs to the one that began last.
-func (h *History) sentDuring(n int) (ids []string) {
+func (h *History) sentDuring(n int) []string {
 	a := h.actions[n]
 	if !a.Pays {
 		return nil
@@ -192,7 +195,12 @@ func (h *History) sentDuring(n int) (ids []string) {
 			endNs = min(endNs, later.beginNs)
 		}
 	}
-	for i := h.position(a.beginNs); i < len(h.events) && h.events[i].TimeNs < endNs; i++ {
+	return h.sentBetween(a.beginNs, endNs)
+}
+
+// sentBetween returns the ids of the transfers that clients began in a period.
+func (h *History) sentBetween(beginNs, endNs int64) (ids []string) {
+	for i := h.position(beginNs); i < len(h.events) && h.events[i].TimeNs < endNs; i++ {
 		e := &h.events[i]
 		if e.Kind == trace.Received && e.Peer == Client && e.Message != trace.Finish {
 			ids = append(ids, transferIDs(e.Transfers)...)
@@ -207,7 +215,8 @@ func (h *History) scene(i int) *Scene {
 	selected := h.selectionFor(i)
 	first, end := h.position(action.beginNs), h.position(selected.endNs)
 	n := newNarrator(h, first, end)
-	n.awaitsCrash = action.Crashes
+	n.awaitsCrash = action.crashed
+	n.isForeign = func(t trace.Transfer) bool { return selected.foreign[t.ID] && !selected.own[t.ID] }
 	scene := &Scene{Action: *action, Before: n.terms.mark(n.state.changedSince(nil))}
 	scene.Steps = h.gapsAround(action, min(end, h.position(selected.nextNs)))
 	// The only steps so far are gaps in the record. If there is a gap, it may hide the transfer.
@@ -222,7 +231,8 @@ func (h *History) scene(i int) *Scene {
 			transfers[id] = selected.own[id] || !selected.foreign[id]
 		}
 	}
-	scene.Topic = topicNames[highest]
+	command, _, _ := strings.Cut(action.Title, " ")
+	scene.Topic = cmp.Or(topicNames[highest], command)
 	h.addMoney(scene, transfers, first, end)
 	return scene
 }

@@ -80,11 +80,11 @@ func TestOverlappingTransfersKeepTheirOwnSteps(t *testing.T) {
 		s.request(1, trace.Prepare, "first")
 		s.request(7, trace.TransferRequest, "background")
 		s.Ignore("background")
-		end()
+		end("")
 		end = s.Begin(Action{Pays: true})
 		s.request(4, trace.Prepare, "second")
 		s.request(1, trace.Finish, "first")
-		end()
+		end("")
 		s.request(4, trace.Finish, "second")
 		s.want(1, "PREPARE to [1]; FINISH to [1]")
 		s.want(2, "PREPARE to [4]; FINISH to [4]")
@@ -97,8 +97,8 @@ func TestTransferDuringAnotherHasItsOwnScene(t *testing.T) {
 		s.request(1, trace.Prepare, "first")
 		endSecond := s.Begin(Action{Pays: true})
 		s.request(4, trace.Prepare, "second")
-		endSecond()
-		endFirst()
+		endSecond("")
+		endFirst("")
 		s.want(1, "PREPARE to [1]")
 		s.want(2, "PREPARE to [4]")
 	})
@@ -106,7 +106,7 @@ func TestTransferDuringAnotherHasItsOwnScene(t *testing.T) {
 
 func TestRetriesAreFoldedUnlessTheirResultDiffers(t *testing.T) {
 	onStage(t, func(s *stage) {
-		s.Begin(Action{})()
+		s.Begin(Action{})("")
 		for range 3 {
 			s.record(1, trace.Sent, trace.Envelope{Message: trace.PreVote, Peer: 2})
 			s.record(1, trace.Sent, trace.Envelope{Message: trace.PreVote, Peer: 3})
@@ -119,10 +119,10 @@ func TestRetriesAreFoldedUnlessTheirResultDiffers(t *testing.T) {
 func TestCommitPointIsTheLastClustersVote(t *testing.T) {
 	onStage(t, func(s *stage) {
 		yes := trace.Transfer{ID: "x", Row: "prepare", State: "prepared", Participants: 2}
-		s.Begin(Action{})()
+		s.Begin(Action{})("")
 		s.record(1, trace.Committed, trace.Envelope{Index: 4}, yes)
 		s.record(2, trace.Committed, trace.Envelope{Index: 4}, yes) // the same cluster
-		s.Begin(Action{})()
+		s.Begin(Action{})("")
 		s.record(4, trace.Committed, trace.Envelope{Index: 6}, yes)
 		s.record(5, trace.Committed, trace.Envelope{Index: 6}, yes)
 		s.want(1, "commits 5; commits 5")
@@ -132,7 +132,7 @@ func TestCommitPointIsTheLastClustersVote(t *testing.T) {
 
 func TestEventsAreCollectedBeforeAKill(t *testing.T) {
 	onStage(t, func(s *stage) {
-		s.Begin(Action{})()
+		s.Begin(Action{Pays: true})
 		s.request(1, trace.Prepare, "x")
 		_ = s.Fault(s.t.Context(), "killed", "", func() error {
 			s.stopped[1] = "killed"
@@ -148,7 +148,7 @@ func TestEverySceneInAGapReportsMissingEvents(t *testing.T) {
 		for _, id := range []string{"overwritten", "kept"} {
 			end := s.Begin(Action{Pays: true})
 			s.request(1, trace.Prepare, id)
-			end()
+			end("")
 		}
 		s.missed[1] = 1
 		s.want(1, "gap in the record of server 1")
@@ -159,7 +159,7 @@ func TestEverySceneInAGapReportsMissingEvents(t *testing.T) {
 func TestHistoryAndScenesAreBounded(t *testing.T) {
 	onStage(t, func(s *stage) {
 		for range maxActions + 1 {
-			s.Begin(Action{})
+			s.Begin(Action{Pays: true})
 		}
 		for i := range maxEvents + 1 {
 			s.request(1, trace.Prepare, fmt.Sprint(i))
