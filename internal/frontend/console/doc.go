@@ -7,7 +7,9 @@
 //   - What the bank stores is only ever set as text (dom.js).
 //   - Amounts are BigInts, formatted with the decimal places that the bank reports (format.js).
 //   - Every amount comes from the server. The lint rule amounts/no-arithmetic keeps sums out.
-//   - A request that moves money keeps its id until its outcome is known (once.js).
+//   - A request that moves money keeps its id until its outcome is known (once.js), and its form
+//     first shows what is unfinished (unfinished.js) and reads its order again (basis.js).
+//   - A list and its download use the same route and parameters, so only the server filters.
 //   - Every request goes through api.js, and names its route as the OpenAPI document does.
 //   - A user is offered only what the token allows (session.js). The API enforces it.
 //

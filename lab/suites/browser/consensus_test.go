@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
 
 	"raftbank/api"
 	"raftbank/internal/serverapi/opsapi"
@@ -25,6 +27,7 @@ func testConsensus(p *page, b *bank) {
 	testPlace(p, b)
 	testAbortScene(p, b)
 	testSavedRecording(p, b)
+	testTrueScenes(p, b)
 	p.shows("Servers now")
 	if status, _, _ := b.try("GET", "/v1/accounts/mia:eur", ""); status != 404 {
 		p.t.Errorf("the page has started the marketplace: its account gets the status %d", status)
@@ -61,6 +64,33 @@ func testPlace(p *page, b *bank) {
 	// An action that the demo does not have leads to the latest.
 	p.visit("#/consensus?action=999&step=3")
 	p.shows("The demo has no action 999", "Servers now")
+}
+
+// testTrueScenes has the actions that do not end as their form suggests.
+func testTrueScenes(p *page, b *bank) {
+	p.visit("#/consensus")
+	p.transfer("51 52 1", "Transfer")
+	p.shows("COMMITTED 51 -> 52: 1")
+	p.do("send the second click of a double click", chromedp.DoubleClick(chromedp.CSS("[data-action=send-transfer]")))
+
+	// The payer has the money, so the coordinator gets no NO.
+	p.transfer("53 1053 1", "CrashClient 6")
+	p.shows("the client exited before crash point 6")
+	p.tells("Phase 2", "posts its side", "applies")
+	require.NotContains(p.t, evaluate[string](p, sentences), "The coordinator is gone")
+	b.hasBalances(p.t, "51 9")
+
+	// A scene keeps the outcome of a transfer that found no majority.
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Partition 7|8|9"}`)
+	p.shows("no majority")
+	p.transfer("2051 2052 1", "Transfer")
+	p.shows("2051 -> 2052: 1")
+	unavailable := p.until("document.querySelector('[name=action]').value")
+	send[record](p.t, b, "POST /demo/faults", `{"line":"Heal"}`)
+	p.shows("healed the network")
+	p.fill("action", unavailable)
+	p.shows("2051 -> 2052: 1")
+	p.visit("#/consensus")
 }
 
 // testAbortScene follows an amount that is pending, and is then released.

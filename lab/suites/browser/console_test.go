@@ -4,15 +4,10 @@ package browser
 
 import (
 	"maps"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sync/atomic"
 	"testing"
 )
 
@@ -31,14 +26,18 @@ func TestConsole(t *testing.T) {
 			name string
 			test func(*page, *proxiedBank)
 		}{
-			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares}, {"lost response", testLostResponse},
+			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares},
 			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"maximum balance", testMaxBalance}, {"support", testSupport},
 			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce},
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"payment list", testPaymentList}, {"mistyped name", testMistypedName},
-			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"label", testLabel}, {"nine places", testNinePlaces},
-			{"inspection", testInspection}, {"consensus", testConsensusWithoutDemo}, {"roles", testRoles}, {"shop", testShop},
+			{"keyboard", testKeyboard}, {"phone", testPhone}, {"report links", testReportLinks}, {"books", testBooks},
+			{"label", testLabel}, {"nine places", testNinePlaces}, {"inspection", testInspection}, {"consensus", testConsensusWithoutDemo},
+			{"true words", testTrueWords}, {"typed amounts", testTypedAmounts}, {"finding", testFinding},
+			{"downloads", testDownloads}, {"going back", testGoingBack},
+			{"once", testOnce}, {"release", testRelease}, {"unfinished payments", testUnfinishedPayments}, {"refund right", testUnfinishedWithoutTheRightToCancel},
+			{"sessions", testSessions}, {"shop figures", testShopFigures}, {"roles", testRoles}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })
 		}
@@ -95,28 +94,4 @@ func actionsInSource(t *testing.T) map[string]string {
 		}
 	}
 	return actions
-}
-
-// proxiedBank is a bank that the browser reaches through a proxy, which can lose responses.
-type proxiedBank struct {
-	*bank
-	// While losing is set, every PUT reaches the bank, but the browser gets a proxy's error.
-	losing atomic.Bool
-}
-
-func (b *proxiedBank) startProxy(t *testing.T) (address string) {
-	target, err := url.Parse(b.url)
-	must(t, err)
-	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPut || !b.losing.Load() {
-			proxy.ServeHTTP(w, r)
-			return
-		}
-		proxy.ServeHTTP(httptest.NewRecorder(), r)
-		http.Error(w, "Bad Gateway", http.StatusBadGateway)
-	}))
-	t.Cleanup(server.Close)
-	return server.URL
 }

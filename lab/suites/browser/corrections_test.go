@@ -28,7 +28,7 @@ func testCompanyParts(p *page, b *proxiedBank) {
 	p.press("Reverse the rest")
 	p.shows("The refund would count before its payment.", "Book it on 4 May 2020")
 	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/sale-5").Refunded, "[11900 190]")
-	p.fill("before_payment", "on")
+	p.fill("confirmed", "on")
 	p.press("Reverse the rest")
 	p.shows("Refund 3")
 	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/sale-5").Refunded, "[11900 1900]")

@@ -62,6 +62,14 @@ func testFaults(p *page, b *bank) {
 			p.t.Errorf("%s server 5: it does not serve", c.repair)
 		}
 	}
+	// All three servers answer, as they do during an election.
+	p.press("Cut off server 5")
+	p.shows("Server 5 cut off")
+	p.press("Cut off server 6")
+	p.shows("C2 is unavailable: no majority.")
+	p.press("Reconnect server 5")
+	p.shows("All is well")
+
 	p.press("Kill a coordinator")
 	p.shows("No operator was needed, and no money stays reserved")
 }

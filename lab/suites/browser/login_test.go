@@ -73,14 +73,14 @@ func TestLogin(t *testing.T) {
 		p.press("Sign out reader")
 		p.signIn(payer)
 
-		// The cookie is lost while a payment is being typed. The same user signs in again and goes on.
+		// The cookie is lost while a payment is being typed.
 		p.visit("#/accounts/1")
 		p.press("Move money")
-		p.fill("to", "2")
-		p.fill("amount", "1")
 		p.do("lose the cookie", chromedp.Evaluate[chromedp.Void](`fetch("console/logout", {method: "POST"}).then(() => 0)`))
+		p.shows("your session has ended")
 		p.signIn(payer)
-		p.press("Send 1")
+		p.press("Move money")
+		p.send("", "2", "1")
 		p.shows("Moved 1.")
 
 		// Another user must not see the page of the first.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"raftbank/internal/core/shard"
@@ -13,7 +14,7 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-func TestAccountWithATransferInDoubt(t *testing.T) {
+func TestWithAClusterDown(t *testing.T) {
 	servers, err := process.NewBank(raftbank(t), t.TempDir(), nil)
 	must(t, err)
 	t.Cleanup(func() { _ = servers.Close() })
@@ -29,16 +30,46 @@ func TestAccountWithATransferInDoubt(t *testing.T) {
 	})
 	must(t, err)
 	b.put(t, "transfers/before", `{"parts":[{"from":"2002","to":"2","amount":"1"}]}`)
+	b.put(t, "transfers/order", `{"parts":[{"from":"2003","to":"3","amount":"5"}]}`)
+	b.put(t, "transfers/order/refunds/back", `{"amount":"2"}`)
+	b.put(t, "transfers/local", `{"parts":[{"from":"5","to":"6","amount":"1"},{"from":"6","to":"@fees","amount":"1"}]}`)
+	p := browse(t, b.url)
+	p.visit("#/transfers/order")
+	p.press("Refund")
 	must(t, servers.Kill(process.ServersOf(3)...))
 	prepareOnly(t, b, 1, 2001, 1, 4)
 
-	p := browse(t, b.url)
+	p.press("Refund 3")
+	p.shows("Nothing was sent, because the order could not be read again.")
+	p.visit("#/transfers/order")
+	p.shows("paid 5 to account 3. Refunds may be missing")
+	p.visit("#/")
+	p.shows("C3 is unavailable: no majority.", "C3 did not respond")
+	p.until("document.querySelector('.charted') && [...document.querySelectorAll('.totals .card')].every((card) => card.querySelector('.dot.warn'))")
+	inspectDuringOutage(p)
+
 	p.visit("#/accounts/1")
 	p.shows("Settled balance", "In doubt until C3 answers: 4", "an unfinished transfer waits for C3")
 	p.press("Change")
 	p.fill("state", "frozen")
 	p.press("Save")
 	p.shows("Changed 1.", "Frozen")
+}
+
+// inspectDuringOutage looks at every page once it has said what it lacks. Without -screens, it looks only
+// at those that still have figures.
+func inspectDuringOutage(p *page) {
+	addresses, on := []string{"", "transfers", "transfers/order", "consensus"}, screens
+	if *screenshots != "" {
+		on = slices.Concat(screens, otherScreens)
+		addresses = append(addresses, "accounts", "accounts/1", "accounts/2003", "accounts/@fees", "audits",
+			"books", "books/income-statement", "books/balance-sheet", "books/journal", "books/accounts", "books/periods")
+	}
+	for _, address := range addresses {
+		p.visit("#/" + address)
+		p.until("document.querySelector('h1') && !probe.names('.loading').length || document.getElementById('lost').innerText")
+		p.inspect("#/"+address, on)
+	}
 }
 
 // prepareOnly leaves a transfer in doubt on a cluster. Its other cluster must be down.

@@ -57,15 +57,31 @@ func browseAt(t *testing.T, url, address string) *page {
 	t.Cleanup(stop)
 	p.ctx, stop = chromedp.NewContext(allocator)
 	t.Cleanup(stop)
-	must(t, chromedp.Do(p.ctx)) // the browser lives as long as the context of its first call
+	p.prepareTab(address)
+	_, err := chromedp.CallBrowser(p.ctx, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: p.downloads})
+	must(t, err)
+	return p
+}
+
+// prepareTab adds the probe to a new tab, and opens the console in it.
+func (p *page) prepareTab(address string) {
+	p.t.Helper()
+	must(p.t, chromedp.Do(p.ctx)) // the tab lives as long as the context of its first call
 	_, err := chromedp.Call(p.ctx, cdppage.AddScriptToEvaluateOnNewDocument, cdppage.AddScriptToEvaluateOnNewDocumentParams{Source: probe})
-	must(t, err)
-	_, err = chromedp.CallBrowser(p.ctx, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: p.downloads})
-	must(t, err)
+	must(p.t, err)
 	// A headless window never has the focus, and so would not show where it is.
 	p.do("focus the window", command(emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true}))
-	p.do("open the console", chromedp.EmulateViewport(1400, 900), chromedp.Navigate(url+address))
-	return p
+	p.do("open the console", chromedp.EmulateViewport(1400, 900), chromedp.Navigate(p.url+address))
+}
+
+// newTab opens another tab of the same browser.
+func (p *page) newTab() (tab *page, closeTab func()) {
+	p.t.Helper()
+	other := *p
+	other.ctx, closeTab = chromedp.NewContext(p.ctx)
+	p.t.Cleanup(closeTab)
+	other.prepareTab("")
+	return &other, closeTab
 }
 
 // run runs a subtest in the same tab.

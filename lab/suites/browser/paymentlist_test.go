@@ -165,14 +165,14 @@ func testAmountFilter(p *page) {
 	p.shows("Late delivery")
 	p.lacks(longReference)
 	p.visit("#/transfers?owner=sven&amount=50+sek&net=50+jpy")
-	p.shows("must be in the same currency")
+	p.shows("The amount must be in SEK, not in JPY.")
 
 	// An unclear amount is an error, and not a list of all payments.
 	p.visit("#/transfers?from=2020-01-01&amount=50")
 	p.shows("a search by amount needs a currency")
-	for _, amount := range []string{"0", "-50", "50.001"} {
+	for amount, fault := range map[string]string{"0": "must be more than 0", "-50": "must not be negative", "50.001": "too many decimal places"} {
 		p.visit("#/transfers?account=sven:sek&amount=" + amount)
-		p.shows(amount + " is not a valid amount")
+		p.shows(fault)
 	}
 }
 

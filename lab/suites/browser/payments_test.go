@@ -67,9 +67,9 @@ func testPay(p *page, b *proxiedBank) {
 	p.visit("#/transfers")
 	p.press("Move money")
 	p.send("@world", "ada:eur", "1,5")
-	p.shows("1,5 is not a valid amount: use a format like 12.50")
+	p.shows("1,5 is not a valid amount. Use digits, and a point before the decimals, as in 12.50.")
 	p.send("@world", "ada:jpy", "0.5")
-	p.shows("0.5 is not a valid amount: use a format like 1250")
+	p.shows("0.5 is not a whole number, and JPY has no decimal places.")
 	p.send("@world", "ada:eur", "90,071,992,547,409.93") // 2^53 + 1, which a float cannot hold
 	p.shows("Moved 90,071,992,547,409.93 EUR")
 	b.hasBalances(p.t, "ada:eur 9007199254740993", "ada:jpy 0")
@@ -143,7 +143,7 @@ func testRefund(p *page, b *proxiedBank) {
 	p.fill("part", "2")
 	b.put(p.t, "transfers/order-9/refunds/order-9:postage", `{"amounts":["0","0","400"]}`)
 	p.press("Refund 4.90 EUR")
-	p.shows("only 0.90 EUR can still be refunded. No money was moved.")
+	p.shows("The order has been refunded in the meantime, by admin via start. Nothing was sent.")
 	p.press("Cancel")
 
 	p.visit("#/transfers/order-9:postage") // a refund leads to its payment
@@ -207,40 +207,6 @@ func testRefundShares(p *page, b *proxiedBank) {
 	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/card-7").Refunded, "[70 4000]")
 }
 
-// testLostResponse: the bank makes a refund, but the browser does not learn it.
-func testLostResponse(p *page, b *proxiedBank) {
-	b.open(p.t, "dana:eur", "toys:eur")
-	b.pay(p.t, "dana-top-up", "Top-up", "@world dana:eur 10000")
-	b.pay(p.t, "order-10", "A kite", "dana:eur toys:eur 10000")
-	defer b.losing.Store(false)
-	refund := func() {
-		b.losing.Store(true)
-		p.visit("#/transfers/order-10")
-		p.press("Refund")
-		p.fill("amount", "10")
-		p.press("Refund 10.00 EUR")
-		p.shows("Retrying with the same id")
-	}
-	refund()
-	b.losing.Store(false)
-	p.shows("Refunded 10.00 EUR.")
-	b.hasBalances(p.t, "dana:eur 1000")
-
-	// The user gives up, reloads the page and presses Refund again.
-	refund()
-	p.press("Cancel")
-	b.losing.Store(false)
-	p.do("reload", chromedp.Reload())
-	p.press("Refund")
-	p.press("Finish the refund of 10.00 EUR")
-	p.shows("Refunded 10.00 EUR.")
-	b.hasBalances(p.t, "dana:eur 2000")
-	equal(p.t, "the number of refunds", len(b.get(p.t, "transfers/order-10").Refunds), "2")
-	p.press("Refund")
-	p.shows("Amount (up to 80.00)")
-	p.press("Cancel")
-}
-
 func testHolds(p *page, b *proxiedBank) {
 	b.open(p.t, "eli:eur", "inn:eur")
 	b.pay(p.t, "eli-top-up", "Top-up", "@world eli:eur 20000")
@@ -251,7 +217,7 @@ func testHolds(p *page, b *proxiedBank) {
 	p.shows("Balance 200.00 − Held 120.00 + Credit line 0.00 = Available 80.00")
 	p.follow("Two nights")
 	p.shows("Held: 120.00 EUR until 1 January 2100, 01:00.")
-	p.visit("#/transfers/" + key) // an address of earlier versions
+	p.visit("#/transfers/" + key)
 	p.shows("Held for inn")
 	p.lacks("committed")
 

@@ -104,7 +104,7 @@ func testShop(p *page, b *proxiedBank) {
 	must(p.t, err)
 	equal(p.t, "the status of a rival's sums", status, "404")
 	p.signIn(florist.token)
-	p.shows("Balance 29.40EUR", "Earned today 29.40EUR", "Order 20: roses from kim 30.00 −0.60 29.40 EUR", "No recent refunds.")
+	p.shows("Balance 29.40EUR", "Earned today 29.40EUR", "Order 20: roses from kim 30.00 −0.60 29.40 EUR", "No refunds yet.")
 	p.lacks(private...)
 	p.offers("Search", "Sign out florist-web", "Pay out", "CSV", "Excel")
 
@@ -115,7 +115,7 @@ func testShop(p *page, b *proxiedBank) {
 	p.press("Refund")
 	p.fill("amount", "5")
 	p.fill("reference", "Wilted")
-	p.shows("kim gets 5.00 EUR from florist.") // returning the fee would debit the bank
+	p.shows("kim gets 5.00 EUR from florist. What florist passed on, such as a fee, stays paid.") // returning the fee would debit the bank
 	p.press("Refund 5.00 EUR")
 	p.shows("and was refunded 5.00.")
 	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/"+roses.Key).Refunded, "[500 0 0]")
@@ -137,7 +137,7 @@ func testShop(p *page, b *proxiedBank) {
 	p.shows("Payout 20.00 EUR")
 	p.lacks(private...)
 	p.follow("Refunds")
-	p.shows("Wilted to kim 5.00 EUR")
+	p.shows("Wilted to kim −5.00 EUR")
 	p.lacks(private...)
 
 	p.press("Search")
@@ -158,7 +158,7 @@ func testShop(p *page, b *proxiedBank) {
 	p.visit("#/accounts/florist:eur")
 	p.shows("Wilted", "Opened")
 	p.lacks(private...)
-	p.offers("Search", "Sign out florist-web", "Move money", "CSV", "Excel", "Show")
+	p.offers("Search", "Sign out florist-web", "Place a hold", "Move money", "CSV", "Excel", "Show")
 
 	// A token that may only read has no button that moves money. This is also the shop on a phone.
 	p.press("Sign out florist-web")

@@ -1,12 +1,13 @@
 // The page of one account: its balance now or in the past, statement, holds and settings.
 
-import { asProblem, call, find, get, invalid, url } from "./api.js";
-import { blocksDebits, accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
+import { accountsTable, blocksDebits, openAccountDialog } from "./accounts.js";
+import { definitions, settingsCard } from "./accountsettings.js";
+import { asProblem, find, get, url } from "./api.js";
 import { balanceCard } from "./balancechart.js";
-import { declinedHoldsCard, declinedTransfersCard } from "./declines.js";
-import { openDialog } from "./dialog.js";
-import { button, card, dot, el, fill, heading, input, labelled, largeAmount, listAmount, select, update } from "./dom.js";
-import { byActor, capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
+import { declinedCreditsCard, declinedHoldsCard, declinedTransfersCard } from "./declines.js";
+import { button, card, dot, el, fill, heading, input, largeAmount, listAmount, update } from "./dom.js";
+import { byActor, capital, localTime, moment, money, moneyIn, words } from "./format.js";
+import { openHoldDialog } from "./holdforms.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
 import { inUse } from "./payments.js";
@@ -38,13 +39,15 @@ export async function accountPage(view, asked) {
   const chart = balanceCard(name, currency, signal);
   const changes = changesCard(path, currency, signal);
   const others = account.name ? [otherAccountsCard(account.name, signal)] : [];
+  const credits = declinedCreditsCard(name, signal);
   const preset = session.paysFrom && session.paysFrom !== name ? { to: name } : { from: name };
   showPage(view, title,
-    heading(title, state, (mayPayFrom(name) || session.paysFrom) && button("pay-from", "Move money", () => { openPayDialog(preset); }, { class: "main" })),
+    heading(title, state, mayPayFrom(name) && button("hold-from", "Place a hold", () => { openHoldDialog(name); }),
+      (mayPayFrom(name) || session.paysFrom) && button("pay-from", "Move money", () => { openPayDialog(preset); }, { class: "main" })),
     equation,
     chart.element,
     el("div", "two around",
-      el("div", "stack side", lists.map((list) => list.element)),
+      el("div", "stack side", lists.map((list) => list.element), credits.element),
       statement.element,
       el("div", "stack", others.map((list) => list.element), pastBalanceCard(path, currency, signal), settings, changes.element)));
   await Promise.all([
@@ -58,8 +61,15 @@ export async function accountPage(view, asked) {
     every(3000, signal, async () => inUse(statement.body) || statement.refresh()),
     every(10_000, signal, () => Promise.all([...lists, ...others, changes].map((list) => list.refresh()))),
     every(10_000, signal, chart.refresh),
+    every(30_000, signal, async () => refusesCredits(account) && credits.refresh()),
   ]);
 }
+
+/**
+ * Reports whether an account can be the reason why a payment to it is declined. An owner never learns that.
+ * @param {api.Account} account
+ */
+const refusesCredits = ({ state, max_balance }) => !session.owner && (max_balance !== undefined || (state !== "open" && state !== "no_debits"));
 
 /**
  * Links to the other accounts of an account's owner. The card is hidden if there are none.
@@ -115,108 +125,6 @@ function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line 
     el("i", "equals", "="), term(blocksDebits(state) ? "Blocked" : "Available", available),
     ...(shortfall ? [el("i", {}, "−"), term("Shortfall", shortfall)] : []),
   ];
-}
-
-/** @param {[string, string][]} pairs */
-const definitions = (pairs) => el("dl", {}, pairs.map(([term, value]) => [el("dt", {}, term), el("dd", {}, value)]));
-
-/** @param {() => api.Account} current */
-function settingsCard(current) {
-  const { state, credit_line = "0", max_balance, currency, metadata = {} } = current();
-  const pairs = Object.entries(metadata);
-  const action = may("accounts") ? button("change", "Change", () => { openChangeDialog(current()); }) :
-    may("support") && state !== "frozen" && button("freeze", "Freeze", () => { openFreezeDialog(current()); });
-  return [
-    card("State and limits", state !== "closed" && action,
-      definitions([["State", words(state)], ["Credit line", moneyIn(credit_line, currency)], ["Maximum balance", max_balance ? moneyIn(max_balance, currency) : "none"]])),
-    pairs.length > 0 && card("Metadata", may("accounts") && button("erase-metadata", "Erase", () => { openEraseDialog(current()); }), definitions(pairs)),
-    may("accounts") && card("Personal data", button("erase-account", "Erase all text", () => { openEraseAllDialog(current()); }),
-      el("p", "soft", "Erases the metadata, and the text of every payment and hold of this account.")),
-  ];
-}
-
-/** @param {api.Account} account */
-function openFreezeDialog({ account, name = account, state, version = 0 }) {
-  const { frozen, no_debits, no_credits } = states;
-  const stateField = select("state", state === "open" ? { frozen, no_debits, no_credits } : { frozen });
-  openDialog({
-    title: `Freeze ${name}?`,
-    intro: "Only a user with the right accounts can undo this.",
-    body: labelled("State", stateField),
-    submit: button("confirm-freeze", "Freeze the account", null),
-    async run({ signal }) {
-      const chosen = /** @type {keyof typeof states} */ (stateField.value);
-      await call("PATCH", "/v1/accounts/{account}", { path: { account }, body: { version, state: chosen }, signal });
-      return `Changed ${name}.`;
-    },
-  });
-}
-
-/** @param {api.Account} account */
-function openChangeDialog({ account, name = account, currency, credit_line = "0", max_balance, state = "open", version = 0, metadata = {} }) {
-  const stateField = select("state", states, state);
-  const line = input("credit_line", { inputmode: "decimal", required: true, value: money(credit_line, currency) });
-  const cap = input("max_balance", { inputmode: "decimal", placeholder: "none", value: max_balance && money(max_balance, currency) });
-  const text = el("textarea", { name: "metadata", placeholder: "crm=42", spellcheck: "false" });
-  text.value = Object.entries(metadata).map(([key, value]) => `${key}=${value}`).join("\n");
-  const before = text.value;
-  openDialog({
-    title: `Change ${name}`,
-    intro: "The change is recorded in the account's history.",
-    body: [labelled("State", stateField), labelled("Credit line", el("span", "money", line, el("span", {}, currency))),
-      labelled("Maximum balance", el("span", "money", cap, el("span", {}, currency))), labelled("Metadata: one key=value on each line", text)],
-    submit: button("confirm-change", "Save", null),
-    async run({ signal }) {
-      const amount = parseMoney(line.value, currency);
-      if (amount === null) throw invalid(invalidAmount(line.value, currency));
-      const chosen = /** @type {keyof typeof states} */ (stateField.value);
-      const maximum = parseMaxBalance(cap.value, currency);
-      const body = {
-        version, state: chosen, credit_line: String(amount),
-        max_balance: maximum === max_balance ? undefined : maximum ?? "none",
-        metadata: text.value === before ? undefined : parseMetadata(text.value),
-      };
-      await call("PATCH", "/v1/accounts/{account}", { path: { account }, body, signal });
-      return `Changed ${name}.`;
-    },
-  });
-}
-
-/** @param {string} text */
-function parseMetadata(text) {
-  return Object.fromEntries(text.split("\n").filter((line) => line.trim()).map((line) => {
-    const at = line.indexOf("=");
-    if (at < 1) throw invalid(`"${line}" is not a pair: write metadata as key=value`);
-    return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
-  }));
-}
-
-/** @param {api.Account} account */
-function openEraseAllDialog({ account, name = account }) {
-  openDialog({
-    title: `Erase all text about ${name}?`,
-    intro: "The account's metadata is erased permanently, and so are the references, value dates and metadata of its payments and holds, " +
-      "with their captures and refunds. The other parties lose that text too. Names and amounts are kept, and so are earlier backups.",
-    submit: button("confirm-erase-account", "Erase permanently", null),
-    async run({ signal, say }) {
-      say("Searching the bank's history. Keep this dialog open …");
-      await call("DELETE", "/v1/accounts/{account}/text", { path: { account }, signal });
-      return "All text is erased.";
-    },
-  });
-}
-
-/** @param {api.Account} account */
-function openEraseDialog({ account, name = account }) {
-  openDialog({
-    title: "Erase the metadata?",
-    intro: `The metadata of ${name} is erased permanently. Its name, balance and payments are kept, and so are earlier backups.`,
-    submit: button("confirm-erase-metadata", "Erase permanently", null),
-    async run({ signal }) {
-      await call("DELETE", "/v1/accounts/{account}/metadata", { path: { account }, signal });
-      return "The metadata is erased.";
-    },
-  });
 }
 
 /**
@@ -288,16 +196,27 @@ async function banksAccountPage(view, name, used) {
   const path = { account: name };
   const books = await get("/v1/books", { signal });
   const type = books.accounts.find((a) => a.name === name)?.type ?? "unclassified";
-  const currencies = Object.keys(used).filter((code) => code || used[code] !== "0").sort((a, b) => Number(!a) - Number(!b));
-  const statement = statementCard(view, name, currencies);
-  const shown = view.query.get("currency");
-  const chart = balanceCard(name, currencies.find((code) => (code || plainUnits) === shown) ?? currencies.at(0) ?? "", signal);
+  const currencies = currenciesOf(used);
+  const chartPlace = el("div");
+  /** @type {ReturnType<typeof balanceCard>} */
+  let chart;
+  let charted = "";
+  const showChart = () => {
+    const currency = currencies.find((code) => (code || plainUnits) === view.query.get("currency")) ?? currencies.at(0) ?? "";
+    if (chartPlace.hasChildNodes() && currency === charted) return;
+    charted = currency;
+    chart = balanceCard(name, currency, signal);
+    fill(chartPlace, chart.element);
+    void chart.refresh();
+  };
+  const statement = statementCard(view, name, currencies, showChart);
+  showChart();
   const declines = declinedTransfersCard(name, signal);
   showPage(view, name,
     heading(name, [`A company account of the type ${type}. `,
       (type === "asset" || type === "expense") && "What it pays out is negative here, and positive in the reports."],
     (mayPayFrom(name) || session.paysFrom === name) && button("pay-from-company", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
-    chart.element,
+    chartPlace,
     el("div", "two",
       el("div", "stack side",
         card("Balance", null, el("table", {}, body), el("p", "note soft", "Added up from all clusters, so it can be inexact while transfers run. Reports are exact."),
@@ -308,13 +227,20 @@ async function banksAccountPage(view, name, used) {
   await Promise.all([
     every(2000, signal, async () => {
       const { balances = {} } = await get("/v1/accounts/{account}", { path, signal });
+      if (currenciesOf(balances).some((code) => !currencies.includes(code))) dispatchEvent(new Event("pagechange"));
       update(body, Object.entries(balances).map(([currency, balance]) => el("tr", {}, amountCells(balance, currency))));
     }),
     every(10_000, signal, async () => inUse(statement.body) || statement.refresh()),
     every(10_000, signal, declines.refresh),
-    every(10_000, signal, chart.refresh),
+    every(10_000, signal, () => chart.refresh()),
   ]);
 }
+
+/**
+ * Returns the currencies in which a company account has a statement, with plain units last.
+ * @param {Record<string, string>} balances
+ */
+const currenciesOf = (balances) => Object.keys(balances).filter((code) => code || balances[code] !== "0").sort((a, b) => Number(!a) - Number(!b));
 
 /**
  * @param {View} view
@@ -328,7 +254,7 @@ async function missingAccountPage(view, name) {
     heading(`${session.owner ? "You have" : "There is"} no account ${name}.`, similar.length > 0 && "Did you mean one of these?"),
     similar.length > 0 && el("section", "card", accountsTable(similar)),
     canOpen && el("div", "line", button("open-missing", `Open ${name}`, () => { openAccountDialog(name); }), el("span", "soft", "as a new account. Its name cannot be changed later.")));
-  addEventListener("bankchange", () => dispatchEvent(new HashChangeEvent("hashchange")), { signal: view.signal });
+  addEventListener("bankchange", () => dispatchEvent(new Event("pagechange")), { signal: view.signal });
 }
 
 /**

@@ -1,12 +1,13 @@
 // The list of accounts, now, at a moment in the past or ranked by balance, and the dialogs that open
 // one and erase several.
 
-import { call, get, invalid, learnCurrency, orNull, prepare, withQuery } from "./api.js";
+import { call, find, get, invalid, learnCurrency, orNull, prepare, withQuery } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, input, labelled, select, update } from "./dom.js";
-import { invalidAmount, money, parseMoney, words } from "./format.js";
+import { money, words } from "./format.js";
 import { may } from "./session.js";
 import { accountLink, amountCells, withSpace } from "./summary.js";
+import { readAmount } from "./typedamount.js";
 import { downloadButtons, every, filterForm, metadataFilter, PagedList, showPage, timestamp } from "./view.js";
 
 /** The states of an account, with what they mean. */
@@ -17,7 +18,7 @@ export const states = {
 /** @param {string | undefined} state */
 export const blocksDebits = (state) => state === "frozen" || state === "no_debits";
 
-/** How many accounts a page of the list has, and a whole ranking. */
+/** How many accounts a page of the list has, and a whole ranking, as in its download. */
 const pageSize = 50;
 
 /** @param {import("./view.js").View} view */
@@ -45,6 +46,7 @@ export async function accountsPage(view) {
     el("a", { class: "button", href: withQuery("#/accounts", { ...Object.fromEntries(query), currency }) }, currency)));
   const list = new PagedList({
     empty: "No named accounts match.",
+    isMain: true,
     async read(after) {
       if (sort()) await offerCurrencies();
       if (sort() && !filters().currency) return { items: [], warning: "Choose a currency to rank its accounts by balance." };
@@ -53,6 +55,9 @@ export async function accountsPage(view) {
     },
     show: (accounts) => { update(table, sort() && currencyLinks(), accounts.length > 0 && [sort() && rankingNote(), accountsTable(accounts)]); },
   });
+  const downloads = downloadButtons(() => (sort()
+    ? prepare("GET", "/console/ranking", { query: { ...filters(), sort: sort() } })
+    : prepare("GET", "/v1/accounts", { query: filters() })));
   const others = el("div", "two half");
   showPage(view, "Accounts",
     heading("Accounts", "Choose an order to see the largest or most overdrawn, or a moment to see past balances.",
@@ -66,7 +71,7 @@ export async function accountsPage(view) {
         labelled("Order", select("sort", { "": "Name", "-balance": "Largest first", balance: "Most overdrawn first" })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
         labelled("Balance", select("overdrawn", { "": "Any", true: "Overdrawn" })),
-        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons(() => prepare("GET", "/v1/accounts", { query: filters() }))),
+        labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloads),
       list.note, table, list.more),
     others);
   await Promise.all([
@@ -76,8 +81,7 @@ export async function accountsPage(view) {
 }
 
 const rankingNote = () => el("p", "note soft",
-  `Up to ${String(pageSize)} accounts are ranked. This is not a snapshot: balances were read one after another, while payments continued. ` +
-  "Downloads have all matching accounts, by name.");
+  `Up to ${String(pageSize)} accounts are ranked. This is not a snapshot: balances were read one after another, while payments continued.`);
 
 /**
  * @param {api.Status} status
@@ -114,6 +118,7 @@ export function openAccountDialog(preset = "") {
   const name = input("name", { required: true, placeholder: "mia:eur", value: preset });
   const currency = input("currency", { required: true, placeholder: "EUR", maxlength: 4, value: /:([a-z]{3})$/.exec(preset)?.[1].toUpperCase() });
   const cap = input("max_balance", { inputmode: "decimal", placeholder: "none" });
+  let sent = ""; // the name of a request that may have opened its account
   openDialog({
     title: "Open an account",
     intro: "The part of the name before the colon is its owner. Name and currency cannot be changed later.",
@@ -123,8 +128,12 @@ export function openAccountDialog(preset = "") {
       const code = currency.value.trim().toUpperCase();
       if (cap.value.trim()) await learnCurrency(code);
       const body = { currency: code, max_balance: parseMaxBalance(cap.value, code) };
-      await call("PUT", "/v1/accounts/{account}", { path: { account: name.value.trim() }, body, signal });
-      return ["Opened ", accountLink(name.value.trim()), "."];
+      const path = { account: name.value.trim() };
+      const existing = await find("/v1/accounts/{account}", { path, query: { allow_provisional: true }, signal });
+      if (existing?.state && path.account !== sent) throw invalid(`${path.account} exists already, in ${existing.currency ?? "units"}, and its state is ${words(existing.state)}. Nothing was changed.`);
+      sent = path.account;
+      await call("PUT", "/v1/accounts/{account}", { path, body, signal });
+      return ["Opened ", accountLink(path.account), "."];
     },
   });
 }
@@ -136,9 +145,7 @@ export function openAccountDialog(preset = "") {
  */
 export function parseMaxBalance(text, currency) {
   if (["", "none"].includes(text.trim())) return undefined;
-  const amount = parseMoney(text, currency);
-  if (amount === null) throw invalid(invalidAmount(text, currency));
-  return String(amount);
+  return String(readAmount(text, currency, { zero: true }));
 }
 
 /** Opens the dialog that erases all text about several accounts, which the bank searches for at once. */

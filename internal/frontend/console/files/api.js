@@ -55,20 +55,29 @@ const unanswered = (detail) => new Problem({ title: "No response", detail, appli
 const consolePath = { "Raftbank-Console-Path": new URL(".", location.href).pathname };
 
 // When its session has ended, oauth2-proxy answers a request for JSON with 401 instead of a page.
+/** @type {Record<string, string>} */
 const commonHeaders = { ...consolePath, Accept: "application/json, */*" };
 
 /** The proxy that keeps the session under single sign-on. Otherwise the URL is empty. */
 export const proxy = { signOutURL: "" };
 
-/** @type {((reason: string) => Promise<void>) | undefined} */
-let signIn;
+/** @type {((reason: string) => void) | undefined} */
+let endSession;
 
 /**
- * Sets the function that obtains a token. A request that needed one is repeated when it resolves.
- * @param {(reason: string) => Promise<void>} handler
+ * Sets the function that is called when the bank does not accept the user's token.
+ * @param {(reason: string) => void} handler
  */
 export function onUnauthorized(handler) {
-  signIn = handler;
+  endSession = handler;
+}
+
+/**
+ * Makes the server refuse this page's requests once they would be another user's, or reach another bank.
+ * @param {string} session
+ */
+export function bindToSession(session) {
+  commonHeaders["Raftbank-Console-Session"] = session;
 }
 
 /** @typedef {{path?: Record<string, string | number>, query?: Query, body?: object, signal?: AbortSignal}} AnyOptions */
@@ -116,22 +125,24 @@ async function request({ method, path, body }, signal) {
   }
   proxy.signOutURL ||= response.headers.get("Raftbank-Sign-Out") ?? "";
   if (response.ok) return { headers: response.headers, content };
-  if (response.status === 401 && signIn && !(method === "POST" && path === "console/login")) {
-    const refusal = /** @type {Partial<api.Problem> | null} */ (await orNull(parse(content, path)));
-    await signIn(refusal?.detail ?? "Your session has ended.");
-    return request({ method, path, body }, signal);
+  if (response.status === 412) location.reload(); // see bindToSession
+  const problem = /** @type {Partial<api.Problem> | null} */ (await orNull(parse(content)));
+  if (response.status === 401 && !(method === "POST" && path === "console/login")) {
+    const detail = problem?.detail ?? "your session has ended";
+    endSession?.(detail);
+    throw invalid(detail);
   }
-  throw new Problem(/** @type {api.Problem} */ (await parse(content, `${path} returned status ${response.status}`)));
+  // Only the bank's errors have the field retry. That of a proxy says nothing about the request.
+  throw problem?.retry ? new Problem(problem) : unanswered(`The server is not available (status ${response.status}).`);
 }
 
 /**
  * Parses a response, and reads the decimal places of every currency that it mentions. Amounts can
  * therefore be formatted without waiting, and never by a guess.
  * @param {Blob} content
- * @param {string} what describes the response in an error
  * @returns {Promise<unknown>}
  */
-async function parse(content, what) {
+async function parse(content) {
   /** @type {Set<string>} */
   const currencies = new Set();
   /** @param {unknown} value */
@@ -148,7 +159,7 @@ async function parse(content, what) {
   try {
     value = JSON.parse(await content.text());
   } catch {
-    throw unanswered(`${what} with a body that is not JSON.`);
+    throw unanswered("The server's response is not JSON.");
   }
   collect(value);
   await Promise.all([...currencies].map((code) => unlessMissing(learnCurrency(code))));
@@ -175,7 +186,7 @@ export async function learnCurrency(code) {
  * @returns {Promise<T>}
  */
 export async function send(prepared, signal) {
-  const value = await parse((await request(prepared, signal)).content, `${prepared.path} responded`);
+  const value = await parse((await request(prepared, signal)).content);
   signal?.throwIfAborted();
   return /** @type {T} */ (value);
 }

@@ -39,12 +39,15 @@ export function attentionCard(signal, demo) {
   /** @type {api.AccountPage} */
   let frozen = { accounts: [] };
   let frozenAt = -Infinity;
+  let frozenUnknown = false;
   const readFrozen = async () => {
     frozenAt = performance.now();
     try {
       frozen = await get("/v1/accounts", { query: { state: "frozen", limit: maxFrozen + 1 }, signal });
+      frozenUnknown = false;
     } catch (error) {
       asProblem(error); // the servers' card says which cluster is unavailable
+      frozenUnknown = true;
       frozenAt = -Infinity;
     }
     show();
@@ -55,6 +58,7 @@ export function attentionCard(signal, demo) {
   let status;
   const show = () => {
     const items = [...doubtItems(doubts), ...statusItems(status), ...frozenItems(frozen)];
+    if (frozenUnknown) items.push(item("warn", "This list is incomplete", "Frozen accounts cannot be read at the moment."));
     update(list, items.length ? items : el("li", "soft", "Nothing at the moment."));
   };
   return {

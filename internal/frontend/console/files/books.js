@@ -71,6 +71,12 @@ export async function booksPage(view, name) {
 const standing = ({ closed, time_zone, known_at }) =>
   [dot(closed ? "" : "open", closed ? "Closed: these amounts are final." : "Open: these amounts can still change."), ` Days in ${time_zone}. As known at ${moment(known_at)}.`];
 
+/**
+ * @param {URLSearchParams} query
+ * @returns {import("./reports.js").Options}
+ */
+const optionsIn = (query) => Object.fromEntries(["groups", "year_start", "subtotals", "gross"].map((name) => [name, query.get(name) || null]));
+
 /** One of the four reports, for the period in the page's address. */
 class Report {
   #title = el("div");
@@ -146,11 +152,12 @@ class Report {
 
   #sums() {
     const read = async () => {
-      const groups = this.#view.query.get("groups");
+      const options = optionsIn(this.#view.query);
+      if (this.#name !== "balance-sheet") options.gross = null;
       const query = { ...this.#period, ...this.#options };
-      if (this.#name === "trial-balance") return trialBalance(await this.#read(prepare("GET", "/v1/books/trial-balance", { query })), groups);
-      if (this.#name === "income-statement") return incomeStatement(await this.#read(prepare("GET", "/v1/books/income-statement", { query })), groups);
-      return balanceSheet(await this.#read(prepare("GET", "/v1/books/balance-sheet", { query: { ...query, gross: this.#gross } })), groups);
+      if (this.#name === "trial-balance") return trialBalance(await this.#read(prepare("GET", "/v1/books/trial-balance", { query })), options);
+      if (this.#name === "income-statement") return incomeStatement(await this.#read(prepare("GET", "/v1/books/income-statement", { query })), options);
+      return balanceSheet(await this.#read(prepare("GET", "/v1/books/balance-sheet", { query: { ...query, gross: this.#gross } })), options);
     };
     /** @type {PagedList<HTMLElement>} a table for each currency */
     const list = new PagedList({
@@ -165,6 +172,7 @@ class Report {
     /** @type {PagedList<api.JournalPayment>} */
     const list = new PagedList({
       empty: "No payments in this period.",
+      isMain: true,
       read: async (after) => {
         const page = await this.#read(prepare("GET", "/v1/books/journal", { query: { ...this.#period, after, limit: 50 } }));
         return { items: page.payments, next: page.next };
@@ -183,7 +191,9 @@ async function groupPage(view) {
   const { query, signal } = view;
   const [name, currency, groups] = ["name", "currency", "groups"].map((parameter) => query.get(parameter) ?? "");
   const period = { from: query.get("from"), to: query.get("to"), groups };
+  const known_at = query.get("known_at");
   const overdrawn = query.get("overdrawn") === "true";
+  const inCredit = query.get("overdrawn") === "false"; // the other line of a gross balance sheet
   const [sentence, state, table] = [el("span"), el("p", "soft lead"), el("div")];
   /** @type {Head | undefined} */
   let head;
@@ -191,18 +201,21 @@ async function groupPage(view) {
   const list = new PagedList({
     empty: overdrawn ? "No account of this group was overdrawn." : "No account of this group had money in this period.",
     atLeast: 20,
+    isMain: true,
     async read(after) {
-      const page = await get("/v1/books/group", { query: { name, ...period, overdrawn, known_at: query.get("known_at"), after, limit: 100 }, signal });
+      const page = await get("/v1/books/group", { query: { name, ...period, overdrawn, known_at, after, limit: 100 }, signal });
       head = page;
-      return { items: page.lines.filter((line) => (line.currency ?? "") === currency), next: page.next };
+      return { items: page.lines.filter((line) => (line.currency ?? "") === currency && (!inCredit || line.closing_credit !== "0")), next: page.next };
     },
     show(lines) {
       update(sentence, head && `${covered(head)}.`);
       update(state, head && standing(head));
-      update(table, head && lines.length > 0 && trialTable(new Figures(head, groups, currency), lines));
+      update(table, head && lines.length > 0 && trialTable(new Figures(head, {}, currency), lines));
     },
   });
-  showPage(view, `Group ${name}`, heading(`${overdrawn ? "Overdrawn customers" : "Customers"} in ${name}`, sentence, el("a", { class: "button", href: withQuery("#/books", period) }, "Trial balance")),
+  const title = `${overdrawn ? "Overdrawn customers" : inCredit ? "Customers with a credit balance" : "Customers"} in ${name}`;
+  const back = withQuery(query.get("gross") ? "#/books/balance-sheet" : "#/books", { ...period, known_at, ...optionsIn(query) });
+  showPage(view, `Group ${name}`, heading(title, sentence, el("a", { class: "button", href: back }, query.get("gross") ? "Balance sheet" : "Trial balance")),
     card(`Accounts in ${currency || "units"}`, null, state, list.note, table, list.more));
   await list.load();
 }

@@ -1,6 +1,6 @@
 // The chart of accounts, and the dialogs that open a company account and change its settings.
 
-import { call, invalid } from "./api.js";
+import { call, get, invalid } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, el, input, labelled, select } from "./dom.js";
 import { capital } from "./format.js";
@@ -28,7 +28,7 @@ const settings = {
 
 /** @param {api.Chart} chart */
 export const chartCard = ({ accounts }) => card("Company accounts",
-  may("accounts") && button("open-company-account", "Open an account", () => { openCompanyAccountDialog(accounts); }, { class: "main" }),
+  may("accounts") && button("open-company-account", "Open an account", () => { openCompanyAccountDialog(); }, { class: "main" }),
   el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
   el("table", {}, columns(["Account"], ["Type"], ["Refundable"], ["Payout"]), el("tbody", {}, accounts.map(({ name, type, refundable, payout }) => el("tr", {},
     el("td", {}, accountLink(name)), el("td", "whole", typeCell(name, type)),
@@ -83,8 +83,7 @@ function refundableQuestion() {
   };
 }
 
-/** @param {api.Chart["accounts"]} existing */
-function openCompanyAccountDialog(existing) {
+function openCompanyAccountDialog() {
   const name = input("name", { required: true, placeholder: "@vat or @revenue:usage" });
   const type = typeField("");
   const question = refundableQuestion();
@@ -98,8 +97,10 @@ function openCompanyAccountDialog(existing) {
     ],
     submit: button("confirm-open-company-account", "Open", null),
     async run({ signal }) {
-      const current = existing.find((account) => account.name === name.value.trim());
-      const refundable = question.read(type.value, current?.type);
+      const { accounts } = await get("/v1/books", { signal });
+      const existing = accounts.find((account) => account.name === name.value.trim());
+      if (existing) throw invalid(`${existing.name} exists already, with the type ${existing.type}. Nothing was changed.`);
+      const refundable = question.read(type.value);
       const payout = takesPayouts.checked ? true : undefined;
       const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type), refundable, payout }, signal });
       return ["Opened ", accountLink(opened.name), "."];

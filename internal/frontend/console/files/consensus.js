@@ -32,7 +32,7 @@ export async function consensusPage(view) {
   const first = await get("/demo/consensus", { query: { action: place.action }, signal });
   const replay = new Replay(signal);
   showPage(view, "Consensus", el("div", "consensus",
-    el("div", "scene", el("div", "bar", el("h1", {}, "Consensus"), transferForm(replay.faults, first.clusters)), replay.player.element, replay.faults.output),
+    el("div", "scene", el("div", "bar", el("h1", {}, "Consensus"), transferForm(replay.faults, first.clusters)), replay.player.element, replay.player.output),
     replay.player.state), explanation());
   replay.open(first, place);
   await every(500, signal, () => replay.refresh());
@@ -53,7 +53,9 @@ class Replay {
   /** @param {AbortSignal} signal */
   constructor(signal) {
     this.#signal = signal;
-    this.faults = new Faults(signal);
+    this.faults = new Faults(signal, (_line, _result, error) => {
+      if (error && error.fields.code !== "refused") toast(dot("no", error.message)); // otherwise its scene has it
+    });
     this.player = new Player(new Logs(this.faults), signal, (step) => { writePlace({ action: this.#shown, step }, signal); });
     this.player.tools.append(this.#actions, this.#save);
     this.#actions.ariaLabel = "Action to replay";
@@ -105,7 +107,6 @@ class Replay {
    */
   #show(report, step) {
     const number = report.scene?.number ?? 0;
-    if (number !== this.#shown) this.faults.showOutputOf(report.scene?.title);
     this.#shown = number;
     this.#wanted = number;
     this.faults.conditions = Object.fromEntries(report.servers.map((s) => [s.server, s.condition]));
@@ -133,6 +134,10 @@ function transferForm(faults, clusters) {
   const failure = select("failure", failures);
   const form = el("form", {}, labelled("Payer, payee and amount", transfer), labelled("Failure", failure),
     button("send-transfer", "Transfer", null, { class: "main" }));
+  // A transfer can be over before the second click of a double click.
+  form.addEventListener("click", (event) => {
+    if (event.detail > 1 && event.target instanceof HTMLButtonElement) event.preventDefault();
+  });
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     const words = transfer.value.replace(/^\s*transfer/i, "").match(/[^\s,()]+/g) ?? ["?"];

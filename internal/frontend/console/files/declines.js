@@ -28,6 +28,21 @@ export const declinedTransfersCard = (account, signal) => declinesCard("Declined
   return { ...page, items: page.items.map((transfer) => declinedTransfer(transfer, account)) };
 });
 
+/** How many of the bank's declines are read at a time to find those of one payee. */
+const scanSize = 200;
+
+/**
+ * Like declinedTransfersCard, for the payments to an account. The bank indexes declines only by their
+ * payers, so this reads those of all accounts, newest first.
+ * @param {string} account
+ * @param {AbortSignal} signal
+ */
+export const declinedCreditsCard = (account, signal) => declinesCard("Declined payments to this account", async (after) => {
+  const page = await searchPayments({ declined: true, limit: scanSize }, after, signal);
+  const own = page.items.filter(({ parts, summary }) => parts?.some((part) => part.to === account) && !summary?.payers.includes(account));
+  return { ...page, items: own.map((transfer) => declinedTransfer(transfer, account)) };
+});
+
 /**
  * Like declinedTransfersCard, for holds.
  * @param {string} account

@@ -1,18 +1,24 @@
-// The demo's fault buttons, and the output of the commands that they run.
+// The demo's fault buttons, and the commands that they run.
 
 import { asProblem, call } from "./api.js";
-import { button, el, fill } from "./dom.js";
+import { button } from "./dom.js";
 
 export class Faults {
-  output = el("pre", { class: "output", role: "status", hidden: true });
   /** @type {Record<string, string>} what the demo has done to each server: "", killed, paused or cut off */
   conditions = {};
   #line = "";
+  /** @type {Set<string>} the commands that have not returned */
+  #running = new Set();
   #signal;
+  #report;
 
-  /** @param {AbortSignal} signal */
-  constructor(signal) {
+  /**
+   * @param {AbortSignal} signal
+   * @param {(line: string, result: string, error?: import("./api.js").Problem) => void} report is called when the latest command begins and ends
+   */
+  constructor(signal, report) {
     this.#signal = signal;
+    this.#report = report;
   }
 
   /** @param {number} n a server */
@@ -49,14 +55,24 @@ export class Faults {
     return this.run(`Partition ${[...alone, others.join(",")].join("|")}`);
   }
 
-  /** @param {string} line a fault command of the demo's shell, or a transfer */
+  /**
+   * Runs a command, unless it is running already.
+   * @param {string} line a fault command of the demo's shell, or a transfer
+   */
   async run(line) {
+    if (this.#running.has(line)) return;
+    this.#running.add(line);
     this.#line = line;
-    this.output.hidden = false;
-    fill(this.output, `> ${line}`);
-    const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal })
-      .catch((/** @type {unknown} */ error) => ({ text: asProblem(error).message }));
-    if (line === this.#line) fill(this.output, `> ${line}\n${text.trim()}`);
+    this.#report(line, "");
+    try {
+      const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal });
+      if (line === this.#line) this.#report(line, text.trim());
+    } catch (error) {
+      const problem = asProblem(error);
+      if (line === this.#line) this.#report(line, problem.message, problem);
+    } finally {
+      this.#running.delete(line);
+    }
     dispatchEvent(new Event("bankchange"));
   }
 
@@ -66,13 +82,5 @@ export class Faults {
    */
   hasRun(line) {
     return line === this.#line;
-  }
-
-  /**
-   * Hides the output unless it belongs to a command.
-   * @param {string | undefined} line
-   */
-  showOutputOf(line) {
-    this.output.hidden = !this.hasRun(line);
   }
 }

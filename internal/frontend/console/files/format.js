@@ -76,21 +76,13 @@ export function parseMoney(text, currency = "") {
 }
 
 /**
- * Separates a typed amount from its currency, as in "12.50 EUR". The currency is "" if it names none.
+ * Separates a typed amount from its currency, as in "12.50 EUR" or "12 units". The currency is null
+ * if it names none.
  * @param {string} typed
  */
 export function splitMoney(typed) {
-  const [, number = typed, named = ""] = /^(\S+)\s+([A-Za-z][A-Za-z0-9]{0,3})$/.exec(typed) ?? [];
-  return { number, named: named.toUpperCase() };
-}
-
-/**
- * Says why parseMoney has rejected a text.
- * @param {string} text
- */
-export function invalidAmount(text, currency = "") {
-  const example = money("1250".padEnd(placesOf(currency) + 2, "0"), currency).replace(",", "");
-  return `${text} is not a valid amount: use a format like ${example}`;
+  const [, number = typed, word = ""] = /^(\S+)\s+(units|[a-z][a-z0-9]{0,3})$/i.exec(typed) ?? [];
+  return { number, named: word ? word.toUpperCase().replace("UNITS", "") : null };
 }
 
 /** @param {bigint} n */
@@ -202,6 +194,12 @@ export const reasonText = (code = "") => reasons.get(code) ?? words(code);
 
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/**
+ * Turns a message of the API into a sentence. A name at its start, such as sso:kim, keeps its case.
+ * @param {string} text
+ */
+export const sentence = (text) => text.replace(/^[a-z]+ /, capital).replace(/\.?$/, ".");
 
 /**
  * Returns the end of a line about a change, such as ", by alice via web", or nothing.

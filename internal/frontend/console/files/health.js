@@ -54,8 +54,9 @@ export function scrubText({ storage }) {
  * Adds to a cluster's status which servers are away or behind, and whether the rest are a majority.
  * Added servers do not count until they vote.
  * @param {api.Cluster} cluster
+ * @param {boolean} stalled its servers cannot elect a leader, which their status alone does not show
  */
-export function assess(cluster) {
+export function assess(cluster, stalled = false) {
   const newest = Math.max(0, ...cluster.servers.map((s) => (s.up ? s.commit : 0)));
   const applied = Math.max(...cluster.servers.map((s) => s.applied));
   const pending = cluster.servers.find((s) => s.applied === applied)?.pending_servers ?? [];
@@ -66,7 +67,8 @@ export function assess(cluster) {
     ...cluster, newest, voters,
     away: voters.filter((s) => !serves(s)),
     late: serving.filter((s) => newest - s.applied > farBehind),
-    majority: ready.length > voters.length / 2,
+    majority: ready.length > voters.length / 2 && !stalled,
+    mostServe: serving.length > voters.length / 2,
     spare: serving.length - 1 > voters.length / 2,
     led: cluster.servers.some((s) => s.server === cluster.leader && s.up),
   };
@@ -90,10 +92,10 @@ export const lastBackupMs = (status) => Math.max(0, ...status.shards.flatMap((c)
 /**
  * Returns the bank's state in one sentence, and details in another.
  * @param {api.Status} status
+ * @param {ReturnType<typeof assess>[]} clusters
  * @returns {{state: "" | "warn" | "no", sentence: string, detail: string}}
  */
-export function health(status) {
-  const clusters = status.shards.map(assess);
+export function health(status, clusters = status.shards.map((cluster) => assess(cluster))) {
   const stopped = clusters.filter((c) => !c.majority);
   const electing = clusters.filter((c) => c.majority && !c.led);
   const away = clusters.flatMap((c) => c.away);
@@ -112,22 +114,20 @@ export function health(status) {
   if (alarm) {
     return { state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} not serving requests.`, detail: `Server ${alarm.server}: ${alarm.note ?? ""}` };
   }
+  const link = status.broken_links?.at(0);
+  const broken = link ? `Server ${link.server} cannot reach server ${link.peer} at ${link.addr}. ` : "";
   if (stopped.length === clusters.length) {
-    return { state: "no", sentence: "The bank is unavailable.", detail: `${absence(away)} Each cluster needs a majority of its servers.` };
+    return { state: "no", sentence: "The bank is unavailable: no majority.", detail: `${absence(away)} ${broken}Each cluster needs a majority of its servers.` };
   }
   if (stopped.length) {
     const down = stopped.flatMap((c) => c.away);
     return {
-      state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} unavailable.`,
-      detail: `${absence(down)} The rest are no majority. Accounts on the other clusters can still be used.`,
+      state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} unavailable: no majority.`,
+      detail: `${absence(down)} ${broken}Accounts on the other clusters can still be read.`,
     };
   }
-  const link = status.broken_links?.at(0);
   if (link) {
-    return {
-      state: "no", sentence: `Server ${link.server} cannot reach server ${link.peer} at ${link.addr}.`,
-      detail: `${capital(link.cause)}. Payments can hang until the network or the address is fixed.`,
-    };
+    return { state: "no", sentence: broken.trim(), detail: `${capital(link.cause)}. Payments can hang until the network or the address is fixed.` };
   }
   const unreached = electing.filter(followsSilentLeader);
   if (unreached.length) {

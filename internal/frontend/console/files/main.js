@@ -10,9 +10,11 @@ import { button, byID, el, fill, heading, loading } from "./dom.js";
 import { overviewPage } from "./overview.js";
 import { holdPage, paymentPage } from "./payment.js";
 import { paymentsPage } from "./payments.js";
+import { returnToPlace } from "./returning.js";
 import { openSearch } from "./search.js";
 import { isDemo, session, signOut, startSession } from "./session.js";
 import { payoutsPage, refundsPage, shopPage } from "./shop.js";
+import { watchUnfinished } from "./unfinished.js";
 import { reportFailure } from "./view.js";
 
 /** @typedef {(view: import("./view.js").View, name: string) => Promise<unknown>} Page */
@@ -32,12 +34,17 @@ const shop = {
 
 const main = byID("main");
 let current = new AbortController();
-let started = false;
+/** @type {Promise<void> | undefined} every navigation waits for the same start */
+let starting;
+/** @type {"starting" | "started" | "ended"} */
+let state = "starting";
 
 async function start() {
   await startSession();
-  if (!session.owner && await orNull(isDemo(current.signal))) bank.menu.consensus = "Consensus";
-  started = true;
+  if (!session.owner && await orNull(isDemo())) bank.menu.consensus = "Consensus";
+  if (state === "ended") return;
+  state = "started";
+  watchUnfinished();
   byID("header").append(button("search", ["Search ", el("kbd", {}, "/")], openSearch, { class: "find", "aria-label": "Search", "aria-keyshortcuts": "/" }));
   if (session.name) {
     byID("header").append(button("sign-out", ["Sign out", el("span", "wide", `\u00a0${session.name}`)], signOut, { "aria-label": `Sign out ${session.name}` }));
@@ -46,14 +53,20 @@ async function start() {
 
 async function navigate() {
   current.abort();
+  if (state === "ended") return;
   const visit = (current = new AbortController());
   const address = new URL(location.hash.replace(/^#\/*/, "/") || "/", location.origin);
   const [, section, ...rest] = address.pathname.split("/");
   document.title = "raftbank";
   fill(main, el("p", { class: "soft", role: "status" }, loading()));
   try {
-    if (!started) await start();
-    reportFailure(navigate);
+    starting ??= start().catch((/** @type {unknown} */ error) => {
+      starting = undefined;
+      throw error;
+    });
+    await starting;
+    visit.signal.throwIfAborted();
+    returnToPlace(main, visit.signal);
     /** @type {{pages: typeof commonPages, menu: Record<string, string>}} */
     const { pages, menu } = session.owner ? shop : bank;
     const selected = section === "holds" ? "transfers" : section;
@@ -79,11 +92,12 @@ function notFound() {
 function fail(error, visit) {
   if (visit.signal.aborted) return;
   if (error instanceof Problem && error.temporary) {
-    reportFailure(navigate, error.message);
+    reportFailure(main, error.message); // until showPage
     setTimeout(() => void (visit.signal.aborted || navigate()), 1000);
     return;
   }
   visit.abort();
+  reportFailure(main);
   if (error instanceof Problem) {
     fill(main, heading(error.fields.title ?? "The request failed", error.message));
   } else if (error instanceof URIError) {
@@ -96,15 +110,24 @@ function fail(error, visit) {
 
 addEventListener("keydown", (event) => {
   const typing = event.target instanceof Element && event.target.matches("input, textarea, select");
-  if (event.key !== "/" || typing || !started || document.querySelector("dialog[open]")) return;
+  if (event.key !== "/" || typing || state !== "started" || document.querySelector("dialog[open]")) return;
   event.preventDefault();
   openSearch();
 });
 addEventListener("hashchange", () => {
   main.focus({ preventScroll: true });
-  scrollTo(0, 0);
   fill(byID("toast"));
+  reportFailure(main);
   void navigate();
+});
+addEventListener("pagechange", () => void navigate()); // a page needs other parts than it has
+addEventListener("sessionend", () => {
+  state = "ended";
+  current.abort();
+  document.title = "raftbank";
+  reportFailure(main);
+  for (const id of ["main", "pages", "notices", "toast"]) fill(byID(id));
+  for (const control of byID("header").querySelectorAll("button")) control.remove();
 });
 addEventListener("unhandledrejection", (event) => {
   /** @type {unknown} */

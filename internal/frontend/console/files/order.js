@@ -1,5 +1,5 @@
 // Reads an order: a payment with its refunds, or a hold with its captures and their refunds.
-// If a search fails, the order is shown without its results.
+// If a part of it cannot be read, the order says so.
 
 import { find, get, orNull } from "./api.js";
 import { isReadable, wasPlaced } from "./summary.js";
@@ -12,6 +12,7 @@ import { isReadable, wasPlaced } from "./summary.js";
  * @property {api.Transfer[]} refunds oldest first
  * @property {api.PaymentSums | null} sums null if they could not be read
  * @property {boolean} partial some captures were not found
+ * @property {string} gap says what may be missing until a cluster responds, or is ""
  * @property {string} [opened] the key of the capture through which the user came to a hold
  */
 
@@ -33,7 +34,7 @@ export async function orderOfTransfer(id, signal) {
   const hold = payment.hold && payment.status !== "aborted" ? await findHold(payment.hold, payment.parts?.at(0)?.from, signal) : null;
   if (hold && wasPlaced(hold)) return orderOfHold(hold, signal, payment);
   const [refunds, sums] = await Promise.all([refundsOf([payment], signal), sumsOf([payment], null, signal)]);
-  return { key: payment.key, hold: null, payments: [payment], refunds, sums, partial: false };
+  return { key: payment.key, hold: null, payments: [payment], refunds, sums, partial: false, gap: refundGap([payment]) };
 }
 
 /**
@@ -55,11 +56,16 @@ export async function orderOfHold(hold, signal, known) {
   const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && (!hold.from || t.parts?.at(0)?.from === hold.from));
   const payments = [...(known ? [known] : []), ...await Promise.all(others.map((t) => readWhole(t, signal)))].sort(byTime);
   const [refunds, sums] = await Promise.all([refundsOf(payments, signal), sumsOf(payments, hold.from || null, signal)]);
-  const partial = !!sums && BigInt(sums.captured) < BigInt(hold.captured);
+  const partial = BigInt(sums?.captured ?? 0) < BigInt(hold.captured);
+  const searched = page && !page.silent?.length && !page.behind?.length;
+  const gap = partial && !searched ? "Captures and their refunds may be missing, because not every cluster could be searched." : refundGap(payments);
   const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key, allow_partial: true }, signal }));
   const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;
-  return { key: hold.key, hold: { ...hold, id }, payments, refunds, sums, partial, opened: known?.key };
+  return { key: hold.key, hold: { ...hold, id }, payments, refunds, sums, partial: partial && sums !== null, gap, opened: known?.key };
 }
+
+/** @param {api.Transfer[]} payments */
+const refundGap = (payments) => (payments.some((p) => p.refunds_unknown) ? "Refunds may be missing, because a cluster did not respond." : "");
 
 /**
  * @param {api.Transfer[]} payments

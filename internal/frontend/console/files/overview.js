@@ -32,7 +32,7 @@ export async function overviewPage(view) {
         ...payments.items.map((t) => ({ time: t.committed_at, row: paymentRow(t) })),
         ...holds.items.filter((h) => h.status === "held").map((h) => ({ time: h.placed_at, row: holdRow(h) })),
       ].sort((a, b) => Date.parse(b.time ?? "9999") - Date.parse(a.time ?? "9999"));
-      return { items: rows.slice(0, maxLatest).map(({ row }) => row), warning: payments.warning };
+      return { items: rows.slice(0, maxLatest).map(({ row }) => row), warning: [payments.warning, holds.warning].find(Boolean) };
     },
     show: (rows) => { update(body, rows); },
   });

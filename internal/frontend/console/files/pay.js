@@ -1,36 +1,16 @@
-// The dialog that sends a transfer, and the words for a refusal.
+// The dialog that sends a transfer.
 
-import { asProblem, get, invalid, learnCurrency, prepare, Problem } from "./api.js";
-import { openDialog } from "./dialog.js";
+import { get, invalid, learnCurrency, prepare } from "./api.js";
 import { button, el, input, labelled, update } from "./dom.js";
-import { invalidAmount, money, moneyIn, parseMoney, splitMoney } from "./format.js";
-import { sendOnce, unansweredOrder } from "./once.js";
-import { isBanks, summarize, transferAddress } from "./summary.js";
+import { listed, moneyIn, splitMoney } from "./format.js";
+import { sendOnce } from "./once.js";
 import { session } from "./session.js";
+import { isBanks, summarize, transferAddress } from "./summary.js";
 import { termsFields } from "./terms.js";
+import { readAmount } from "./typedamount.js";
+import { openMoneyDialog } from "./unfinished.js";
 
 const maxParts = 16;
-
-/**
- * Explains why a request did not move money. The API's own text has amounts in minor units.
- * @param {unknown} error
- * @param {Pick<api.Part, "from" | "amount" | "currency">[]} parts what the request would have moved
- */
-export function explainRefusal(error, parts) {
-  const problem = asProblem(error);
-  const { code, account, available, refundable, applied } = problem.fields;
-  const own = parts.filter((p) => p.from === account);
-  const currency = (own.at(0) ?? parts.at(0))?.currency;
-  let text = problem.message.replace(/; use a new id to try again$|; try again with a new id$|\.$/, ""); // the console chooses the ids
-  if (code === "insufficient_funds" && account && available && own.every((p) => p.amount !== "all")) {
-    text = `account ${account} has ${moneyIn(available, currency)} available`;
-    if (own.length === 1 && own[0].amount) text += `, ${money(own[0].amount, currency)} requested`;
-  } else if (code === "refund_exceeded" && refundable) {
-    text = `only ${moneyIn(refundable, currency)} can still be refunded`;
-  }
-  const outcome = applied === "no" ? " No money was moved." : problem.temporary ? " The outcome is unknown. Send it again: it keeps its id, so it cannot be applied twice." : "";
-  return new Problem({ ...problem.fields, detail: `${text}.${outcome}` });
-}
 
 /** @typedef {{from: string, to: string, amount: string}} TypedPart */
 
@@ -41,16 +21,19 @@ export function explainRefusal(error, parts) {
  * @param {AbortSignal} signal
  * @returns {Promise<api.Part>}
  */
-async function toPart({ from, to, amount: typed }, signal) {
+export async function toPart({ from, to, amount: typed }, signal) {
   const { number, named } = splitMoney(typed);
   const customer = [from, to].find((name) => !isBanks(name));
-  let currency = named;
-  if (currency) await learnCurrency(currency);
-  else if (customer) currency = (await get("/v1/accounts/{account}", { path: { account: customer }, query: { allow_provisional: true }, signal })).currency ?? "";
-  const amount = number.toLowerCase() === "all" ? "all" : parseMoney(number, currency);
-  if (amount === null) throw invalid(invalidAmount(typed, currency));
+  const account = customer && await get("/v1/accounts/{account}", { path: { account: customer }, query: { allow_provisional: true }, signal });
+  const currency = account && !account.balances ? account.currency ?? "" : named;
+  if (currency === null) throw invalid(`${from} and ${to} take every currency. Add one to the amount, as in ${number} EUR, or write “units” for none.`);
+  await learnCurrency(currency);
+  const amount = number.toLowerCase() === "all" ? "all" : readAmount(typed, currency);
   return { from, to, amount: String(amount), currency: currency || undefined };
 }
+
+/** @param {api.Part} part */
+export const describePart = ({ from, to, amount, currency }) => `${amount === "all" ? "everything" : moneyIn(amount, currency)} from ${from} to ${to}`;
 
 function introduction() {
   if (session.paysFrom) return `You can pay customers from ${session.paysFrom}${session.upTo && `, up to ${session.upTo} at a time`}.`;
@@ -93,26 +76,24 @@ export function openPayDialog({ from = session.paysFrom, to = "" } = {}) {
   };
   const more = button("add-part", "Add part", () => { addPart(""); }, { title: "All parts take effect, or none does", hidden: limited });
   list.addEventListener("input", refresh);
-  openDialog({
+  openMoneyDialog({
     title: "Move money",
     intro: introduction(),
     body: [list, labelled("Reference", reference), terms.element],
     submit,
     extra: more,
+    opened: () => { addPart(to); },
     async run(progress) {
       const parts = await Promise.all(typedParts().map((part) => toPart(part, progress.signal)));
       const body = { parts, reference: reference.value.trim() || undefined, ...terms.read() };
-      const subject = JSON.stringify(parts);
-      const repeated = unansweredOrder(subject) !== null;
-      try {
-        const transfer = await sendOnce(subject, (id) => ({ ...prepare("PUT", "/v1/transfers/{id}", { path: { id }, body }), description: "transfer" }), progress);
-        const { amount, currency } = summarize({ parts, total: transfer.total });
-        return [`Moved ${amount ? moneyIn(amount, currency) : "the money"}${repeated ? " once: this was the transfer that had no response earlier" : ""}. `,
-          el("a", { href: transferAddress(transfer) }, "View details")];
-      } catch (error) {
-        throw explainRefusal(error, parts);
-      }
+      const transfer = await sendOnce((id) => ({
+        kind: "payment", parts,
+        prepared: prepare("PUT", "/v1/transfers/{id}", { path: { id }, body }),
+        description: `payment of ${listed(parts.map(describePart))}${body.reference ? ` (“${body.reference}”)` : ""}`,
+        subject: parts.map((part) => `${part.from} pays ${part.to}`).sort().join(),
+      }), progress);
+      const { amount, currency } = summarize({ parts, total: transfer.total });
+      return [`Moved ${amount ? moneyIn(amount, currency) : "the money"}. `, el("a", { href: transferAddress(transfer) }, "View details")];
     },
   });
-  addPart(to);
 }

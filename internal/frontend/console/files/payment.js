@@ -4,9 +4,9 @@ import { asProblem, call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, listAmount, update } from "./dom.js";
 import { byActor, moment, money, moneyIn, reasonText, signed, when } from "./format.js";
-import { holdButtons } from "./holds.js";
+import { holdButtons } from "./holdforms.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
-import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
+import { openRefundDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
 import { isDemo, learnRefundable, may, session } from "./session.js";
 import { accountLink, effectiveNote, fundsThen, holdTitle, isPayeesFee, shortName, stateMark, summarize, termsMark, titleOf, wasPlaced } from "./summary.js";
@@ -51,6 +51,7 @@ async function showOrder(view, id, read) {
   let order;
   let shown = "";
   let rereads = 0;
+  let rereading = 0;
   const demo = !session.owner && await isDemo(view.signal);
   /** @type {HTMLDetailsElement | null} */
   let timeline = null;
@@ -63,13 +64,15 @@ async function showOrder(view, id, read) {
     }
     order = found;
     const transfers = [...order.payments, ...order.refunds].sort(byTime);
-    if (transfers.some((t) => t.status === "in-doubt") || (order.partial && rereads++ < maxRereads)) {
-      setTimeout(() => view.signal.aborted || dispatchEvent(new Event("bankchange")), 1000);
+    const isSettling = transfers.some((t) => t.status === "in-doubt") || (order.partial && rereads++ < maxRereads);
+    clearTimeout(rereading);
+    if (isSettling || order.gap || !order.sums) {
+      rereading = setTimeout(() => view.signal.aborted || dispatchEvent(new Event("bankchange")), isSettling ? 1000 : 3000);
     }
     const title = order.hold ? holdTitle(order.hold) : titleOf(order.payments[0]);
     if (!top.isConnected) showPage(view, title, top, details);
     document.title = `${title} – raftbank`;
-    update(top, heading(title, sentence(order), actions(() => order)));
+    update(top, heading(title, [sentence(order), order.gap && " ", order.gap && dot("warn", order.gap)].flat(), actions(() => order)));
     if (shown === JSON.stringify(order)) return; // keeps the selected tab
     shown = JSON.stringify(order);
     const steps = transfers.map((transfer) => ({ transfer, label: labelOf(transfer, order) }));
@@ -97,15 +100,13 @@ function labelOf(transfer, { hold, payments, refunds }) {
  * @param {() => Order} current
  */
 function actions(current) {
-  const { key, hold, payments, refunds } = current();
+  const { hold, payments, refunds } = current();
   const undecided = [...payments, ...refunds].find((t) => t.status === "in-doubt");
-  /** @param {typeof openRefundDialog} open */
-  const refund = (open) => () => { (hasUnansweredRefund(key) ? openRetryDialog : open)(current()); };
   return [
     undecided && may("transfer") && !session.owner && resolveButton(undecided.key),
     ...(hold ? holdButtons(() => current().hold ?? hold) : []),
-    reversiblePayments(payments).length > 0 && button("reverse", "Reverse", refund(openReverseDialog)),
-    (refundChoices(payments).length > 0 || hasUnansweredRefund(key)) && button("refund", "Refund", refund(openRefundDialog), { class: "main" }),
+    reversiblePayments(payments).length > 0 && button("reverse", "Reverse", () => { openReverseDialog(current()); }),
+    refundChoices(payments).length > 0 && button("refund", "Refund", () => { openRefundDialog(current()); }, { class: "main" }),
   ];
 }
 
@@ -138,13 +139,14 @@ const endOf = ({ ended_by }) => `The hold ${ended_by === "released" ? "was relea
  * Sums up an order in one sentence.
  * @param {Order} order
  */
-function sentence({ hold, payments, sums }) {
+function sentence({ hold, payments, refunds, sums, partial }) {
   const first = payments.at(0);
   const { payers, payees, currency, amount, exchange } = summarize(first ?? {});
-  const back = sums && BigInt(sums.refunded) > 0n ? ` and was refunded ${money(sums.refunded, sums.currency)}` : "";
+  const unsummed = !sums && refunds.length > 0 ? " and was refunded, as listed below" : "";
+  const back = sums && BigInt(sums.refunded) > 0n ? ` and was refunded ${money(sums.refunded, sums.currency)}` : unsummed;
   if (hold) {
     const payer = shortName(hold.from, hold.currency);
-    const paid = sums && BigInt(sums.paid) > 0n ? `${payer} paid ${moneyIn(sums.paid, sums.currency)}${back}.`
+    const paid = sums && !partial && BigInt(sums.paid) > 0n ? `${payer} paid ${moneyIn(sums.paid, sums.currency)}${back}.`
       : hold.captured === "0" ? "" : `${moneyIn(hold.captured, hold.currency)} was captured.`;
     if (hold.status === "declined") return [dot("no", "Declined"), `: ${reasonText(hold.reason)}. No money was held. ${hold.from && paid}`];
     if (hold.status === "cancelled") return [dot("no", "Cancelled"), " before it was placed. No money was held."];
@@ -165,7 +167,7 @@ function sentence({ hold, payments, sums }) {
  * @param {Order} order
  * @param {Step[]} steps
  */
-function storyCard({ hold, payments, partial }, steps) {
+function storyCard({ hold, payments, partial, gap }, steps) {
   const hasAccounts = Boolean(hold?.from) || steps.some(({ transfer }) => transfer.parts?.length);
   if (!hasAccounts && hold?.status !== "cancelled") {
     return card("What happened", null, el("p", "soft", "The request did not reach any account, so the bank has not stored its accounts or its amount."));
@@ -206,7 +208,7 @@ function storyCard({ hold, payments, partial }, steps) {
     stories.map((story) => story.element),
     hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold) + byActor(hold.end_actor), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
   hold?.more_adjustments && el("p", "note soft", dot("warn", "Earlier adjustments are in the payer's statement.")),
-  partial && el("p", "note soft", dot("warn", "Some captures of this hold are not listed.")));
+  (gap || partial) && el("p", "note soft", dot("warn", gap || "Some captures of this hold are not listed.")));
 }
 
 /**
@@ -233,8 +235,8 @@ const maxShareColumns = 4;
  * @param {Order} order
  * @param {Step[]} steps
  */
-function sharesCard({ sums }, steps) {
-  if (!sums) return card("Who got what", null, el("p", "soft", "The totals cannot be read at the moment."));
+function sharesCard({ sums, gap, partial }, steps) {
+  if (!sums || gap) return card("Who got what", null, el("p", "soft", dot("warn", "The totals cannot be read at the moment.")));
   const committed = steps.filter((s) => s.transfer.status === "committed");
   const shown = committed.length > 1 && committed.length <= maxShareColumns ? committed : [];
   /** @param {api.Share} share */
@@ -245,7 +247,8 @@ function sharesCard({ sums }, steps) {
   const tables = [...new Set(sums.shares.map((s) => s.currency))].map((currency) => el("table", {},
     columns([currency ?? "Account"], ...shown.map((s) => /** @type {[string, string]} */ ([s.label, "n wide"])), ["Total", "n"]),
     el("tbody", {}, sums.shares.filter((s) => s.currency === currency).map(row))));
-  return card("Who got what", null, tables.length ? el("div", "stack scroll", tables) : el("p", "soft", "No money has moved."));
+  return card("Who got what", null, tables.length ? el("div", "stack scroll", tables) : !partial && el("p", "soft", "No money has moved."),
+    partial && el("p", "note soft", dot("warn", "Only the listed captures are counted.")));
 }
 
 /**

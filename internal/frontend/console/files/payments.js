@@ -2,12 +2,14 @@
 
 import { get, invalid, learnCurrency, prepare } from "./api.js";
 import { button, card, dot, el, heading, update } from "./dom.js";
-import { invalidAmount, moneyIn, parseMoney, reasonText, splitMoney } from "./format.js";
+import { moneyIn, reasonText, splitMoney } from "./format.js";
+import { openHoldDialog } from "./holdforms.js";
 import { openPayDialog } from "./pay.js";
 import { paymentFilterForm } from "./paymentfilters.js";
 import { paymentTable } from "./paymenttable.js";
 import { may, session } from "./session.js";
 import { amountCells, isBanks, leadingCells, shortName, transferAddress } from "./summary.js";
+import { readAmount } from "./typedamount.js";
 import { downloadButtons, every, incomplete, metadataFilter, PagedList, period, showPage } from "./view.js";
 
 /**
@@ -61,18 +63,13 @@ async function amountFilter(query, signal) {
   });
   if (given.length === 0) return {};
   const named = given.find((field) => field.named)?.named;
-  if (given.some((field) => field.named && field.named !== named)) throw invalid("the amount and the net amount must be in the same currency");
   if (named) await learnCurrency(named);
-  const currency = named || await likelyCurrency(query, signal);
+  const currency = named ?? await likelyCurrency(query, signal);
   if (currency === null) throw invalid(`a search by amount needs a currency: add one, as in ${given[0].number} EUR, or select a customer's account`);
   /** @type {{amount?: string, net?: string}} */
   const amounts = {};
-  for (const { name, typed, number } of given) {
-    const amount = parseMoney(number, currency);
-    if (!amount) throw invalid(invalidAmount(typed, currency));
-    amounts[name] = String(amount);
-  }
-  return { ...amounts, currency: named };
+  for (const { name, typed } of given) amounts[name] = String(readAmount(typed, currency));
+  return { ...amounts, currency: named ?? undefined };
 }
 
 /**
@@ -108,6 +105,7 @@ export async function paymentsPage(view) {
   const table = paymentTable();
   const list = new PagedList({
     empty: "Nothing matches.",
+    isMain: true,
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
     async read(after) {
       if (holds()) return searchHolds({ ...await holdFilters(), limit: 25 }, after, signal);
@@ -121,6 +119,7 @@ export async function paymentsPage(view) {
   const refusals = el("div");
   showPage(view, "Payments",
     heading("Payments", "Newest first. Search finds whole words of references, metadata and ids. From and To go by commit time, unless you choose the effective date under More filters.",
+      may("transfer") && button("place-hold", "Place a hold", () => { openHoldDialog(); }),
       (may("transfer") || session.paysFrom) && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Payments" },
       paymentFilterForm(view, () => list.load(), downloads), list.note, table.element, list.more),

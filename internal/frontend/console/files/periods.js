@@ -78,6 +78,7 @@ export function periodForm(query, { today, hasFrom, hasGroups, hasSums, hasGross
     if (preset.selectedIndex < 0) preset.value = "";
   };
   const apply = () => {
+    if (!hasFrom && to.value && from.value > to.value) from.value = periodOf(to.value, 1).from; // the other reports need a period
     query.set("from", from.value);
     query.set("to", to.value || (from.value ? "" : today)); // without either, the page shows this month
     query.set("groups", groups.value.split(/[\s,]+/).filter(Boolean).join(","));

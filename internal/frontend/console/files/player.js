@@ -27,6 +27,8 @@ export class Player {
   #controls = el("div", "line",
     button("back", "Back", () => { this.#step(-1); }), button("next", "Next", () => { this.#step(1); }), this.#play, this.#position, this.tools);
   element = el("section", "card player", this.#controls, this.#sentence, this.#diagram);
+  /** The scene's command, and what it reported. */
+  output = el("pre", { class: "output", role: "status", hidden: true });
   #money = new Money();
   /** The accounts and the logs at the current step. */
   state = el("div", "moment", this.#money.element);
@@ -139,6 +141,8 @@ export class Player {
     this.element.classList.toggle("empty", !scene);
     this.#controls.hidden = !scene;
     this.#diagram.hidden = !scene;
+    this.output.hidden = !scene?.result;
+    update(this.output, scene?.result && `> ${scene.title}\n${scene.result}`);
     this.#money.show(scene, this.#current);
     if (step) this.#logs.show(`Servers after step ${this.#current}`, clusters, this.#replicasAfter(this.#current));
     else if (servers) this.#logs.show("Servers now", clusters, byServer(servers));

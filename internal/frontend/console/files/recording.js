@@ -29,7 +29,7 @@ function showRecording() {
   const links = scenes.map((s) => el("a", { href: `#?action=${s.number}`, title: s.title, "aria-current": s === scene && "page" },
     el("b", {}, `${s.number}. ${s.topic}`), el("small", {}, s.title)));
   const hadFocus = document.activeElement?.closest(".scenes");
-  fill(byID("main"), el("div", "consensus", el("nav", { class: "tabs scenes", "aria-label": "Actions" }, links), player.element, player.state), explanation());
+  fill(byID("main"), el("div", "consensus", el("nav", { class: "tabs scenes", "aria-label": "Actions" }, links), el("div", "scene", player.element, player.output), player.state), explanation());
   if (hadFocus) links[scenes.indexOf(scene)].focus();
   player.show({ clusters, scene }, scene.number === place.action ? place.step : 0);
 }

@@ -1,15 +1,16 @@
 // The dialogs that refund and reverse a payment. The API divides a refund over the parts.
 
 import { asProblem, invalid, prepare } from "./api.js";
-import { openDialog } from "./dialog.js";
+import { basisOf } from "./basis.js";
 import { button, dot, el, fill, input, labelled, select, update } from "./dom.js";
-import { invalidAmount, money, moneyIn, parseMoney } from "./format.js";
-import { sendOnce, unansweredOrder } from "./once.js";
-import { explainRefusal } from "./pay.js";
+import { money, moneyIn } from "./format.js";
+import { sendOnce } from "./once.js";
 import { companyQuestion, earlyDateQuestion } from "./refundquestions.js";
 import { may, mayRefundFrom, session } from "./session.js";
 import { isPayeesFee, shortName, summarize, titleOf } from "./summary.js";
 import { termsFields } from "./terms.js";
+import { readAmount } from "./typedamount.js";
+import { openMoneyDialog } from "./unfinished.js";
 
 /** @typedef {import("./order.js").Order} Order */
 
@@ -38,6 +39,9 @@ const optionalParts = (payment) => openParts(payment, payment.refundable_with_co
 
 /** @param {api.Part} part */
 const mayRefund = (part) => (isCompanyPart(part) ? may("accounts") : mayRefundFrom(part.to));
+
+/** @param {api.Transfer} payment @param {string} payee */
+const passesOn = ({ parts }, payee) => parts?.some((part) => part.from === payee);
 
 /** @param {api.Part} part */
 const partLabel = (part) => `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`;
@@ -88,38 +92,42 @@ export const refundChoices = (payments) => payments.filter((payment) => !summari
 export const reversiblePayments = (payments) => payments.filter((payment) =>
   !session.owner && openParts(payment).every(mayRefund) && [...openParts(payment), ...optionalParts(payment)].some(mayRefund));
 
-const refundRoute = "/v1/transfers/{id}/refunds/{refund}";
-
-/** @param {string} key of the order: a payment, or the hold of several */
-const subjectOf = (key) => `refund ${key}`;
-
 /**
- * Reports whether a refund of an order has been sent from this tab without a response.
- * @param {string} key
+ * @typedef {object} Refund
+ * @property {api.Transfer} payment
+ * @property {api.RefundRequest} body
+ * @property {string} total in words
+ * @property {api.Part[]} parts of the payment that the refund mirrors
+ * @property {(amounts: string[]) => string} advise says how to refund the response's company_amounts
  */
-export const hasUnansweredRefund = (key) => unansweredOrder(subjectOf(key)) !== null;
 
 /**
- * Sends a refund of an order, or the earlier one if its outcome is still unknown.
- * @param {string} key
- * @param {(id: string) => import("./once.js").Order} create
- * @param {api.Part[]} parts of the payment that the refund mirrors
+ * Sends a refund, unless its order is incomplete or has changed.
+ * @param {Order} order
+ * @param {Refund} wanted
  * @param {import("./dialog.js").Progress} progress
- * @param {(amounts: string[]) => string} [advise] says how to refund the response's company_amounts
  */
-async function sendRefund(key, create, parts, progress, advise) {
-  try {
-    const refund = await sendOnce(subjectOf(key), create, progress);
-    const { amount, currency, exchange } = summarize(refund);
-    const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
-    const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between company accounts, and was not refunded.`);
-    if (advise && refund.company_amounts && may("accounts")) kept.push(advise(refund.company_amounts));
-    return `Refunded ${amount ? moneyIn(amount, currency) : "the money"}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.${kept.join("")}`;
-  } catch (error) {
-    if (!asProblem(error).fields.applied) throw error;
-    throw explainRefusal(error, parts.map((p) => ({ ...p, from: p.to })));
-  }
+async function sendRefund(order, { payment, body, total, parts, advise }, progress) {
+  if (order.gap) throw invalid(`${order.gap} Nothing was sent. Close this dialog, and refund when the order is complete.`);
+  const refund = await sendOnce((id) => ({
+    kind: "refund", subject: order.key, basis: basisOf(order.hold, order.payments),
+    prepared: prepare("PUT", "/v1/transfers/{id}/refunds/{refund}", { path: { id: payment.key, refund: id }, body }),
+    description: `refund of ${total} of “${titleOf(payment)}” to ${summarize(payment).payers}`,
+    parts: parts.map((p) => ({ ...p, from: p.to, to: p.from })),
+  }), progress);
+  const { amount, currency, exchange } = summarize(refund);
+  const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
+  const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between company accounts, and was not refunded.`);
+  if (refund.company_amounts && may("accounts")) kept.push(advise(refund.company_amounts));
+  return `Refunded ${amount ? moneyIn(amount, currency) : "the money"}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.${kept.join("")}`;
 }
+
+/**
+ * Returns a part's own fields, which can be stored, with an amount.
+ * @param {api.Part} part
+ * @param {string} amount
+ */
+const withAmount = ({ from, to, currency }, amount) => ({ from, to, currency, amount });
 
 /**
  * Says how to refund some amounts of a payment's parts, and nothing else.
@@ -129,22 +137,6 @@ async function sendRefund(key, create, parts, progress, advise) {
 function shareAdvice(payment, amounts) {
   const steps = (payment.parts ?? []).flatMap((part, i) => (amounts[i] === "0" ? [] : `${moneyIn(amounts[i], part.currency)} of “${partLabel(part)}”`));
   return ` To pay back this refund's share, refund ${steps.join(" and ")}.`;
-}
-
-/**
- * Opens a dialog that can only resend the refund whose outcome is unknown.
- * @param {Order} shown
- */
-export function openRetryDialog({ key, payments }) {
-  const order = unansweredOrder(subjectOf(key));
-  if (!order) return;
-  const parts = payments.flatMap((payment) => payment.parts ?? []).map((part) => ({ ...part, amount: "" }));
-  openDialog({
-    title: "Finish the earlier refund",
-    intro: `Your ${order.description} got no response, so it may or may not have been made. Sending it again is safe: it keeps its id, and is applied at most once.`,
-    submit: button("retry-refund", `Finish the ${order.description}`, null),
-    run: (progress) => sendRefund(key, () => order, parts, progress),
-  });
 }
 
 /**
@@ -161,16 +153,17 @@ function preselect(choice, payments, opened) {
 
 /**
  * Opens the dialog that refunds some or all of one of an order's payments.
- * @param {Order} shown
+ * @param {Order} order
  */
-export function openRefundDialog({ key, payments, opened }) {
+export function openRefundDialog(order) {
+  const { key, payments, opened } = order;
   const choices = refundChoices(payments);
   const choice = select("part", Object.fromEntries(choices.map((c, i) =>
     [i, `${c.label}, ${money(c.left, c.currency)} left${payments.length > 1 ? ` of capture ${payments.indexOf(c.payment) + 1}` : ""}`])));
   const other = preselect(choice, choices.map((c) => c.payment), opened);
   const field = input("amount", { inputmode: "decimal", required: true, autofocus: true });
   const reference = input("reference", { maxlength: 140, autocapitalize: "sentences", placeholder: "A damaged book" });
-  const [limit, code, payer] = [el("span"), el("span"), el("span")];
+  const [limit, code, readers] = [el("span"), el("span"), el("span")];
   const status = el("p", { class: "result", role: "status" });
   const terms = termsFields({ overdraw: true });
   const submit = button("confirm-refund", "Refund", null);
@@ -178,19 +171,18 @@ export function openRefundDialog({ key, payments, opened }) {
   /** Returns the refund that the form describes. Throws a Problem if there is none. */
   const read = () => {
     const chosen = choices[choice.selectedIndex];
-    const amount = parseMoney(field.value, chosen.currency);
-    if (!amount) throw invalid(field.value.trim() ? invalidAmount(field.value, chosen.currency) : "Enter an amount.");
+    const amount = readAmount(field.value, chosen.currency);
     if (amount > chosen.left) throw invalid(`Only ${moneyIn(chosen.left, chosen.currency)} can still be refunded.`);
     return { ...chosen, amount };
   };
   const preview = () => {
     try {
-      const { parts, optional, amount, currency } = read();
+      const { payment, parts, optional, amount, currency } = read();
       const [{ from, to }] = parts;
       const which = optional.length > 0 && !company.included() ? "Every part with a customer" : "Every part";
       fill(status, parts.length > 1 || company.included()
         ? `${moneyIn(amount, currency)} is refunded. ${which}, including any fee, goes back in proportion.`
-        : `${shortName(from, currency)} gets ${moneyIn(amount, currency)} from ${shortName(to, currency)}.`);
+        : `${shortName(from, currency)} gets ${moneyIn(amount, currency)} from ${shortName(to, currency)}.${passesOn(payment, to) ? ` What ${shortName(to, currency)} passed on, such as a fee, stays paid.` : ""}`);
       update(submit, `Refund ${moneyIn(amount, currency)}`);
     } catch (error) {
       fill(status, dot("no", asProblem(error).message));
@@ -204,34 +196,34 @@ export function openRefundDialog({ key, payments, opened }) {
     company.ask(optional);
     field.value = limit.textContent = money(left, currency);
     fill(code, currency);
-    fill(payer, summarize({ parts }, payment.summary).payers);
+    const payers = parts.length > 1 ? summarize(payment).payers : shortName(parts[0].from, currency);
+    fill(readers, !payers.startsWith("@") && ` (visible to ${payers})`);
     preview();
   };
   choice.addEventListener("change", choose);
   field.addEventListener("input", preview);
   choose();
-  openDialog({
-    title: "Refund", status, submit,
-    body: [other, labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference),
+  openMoneyDialog({
+    subject: key, title: "Refund", status, submit,
+    opened: () => { field.select(); },
+    body: [other, labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason", readers], reference),
       company.element, terms.element, early.element],
     async run(progress) {
       const { payment, parts, amount, currency, body: request } = read();
       const body = { ...request(String(amount)), company_parts: company.read(), reference: reference.value.trim() || undefined, ...terms.read() };
       await early.check(payment, body.effective_date, progress.signal);
-      const description = `refund of ${moneyIn(amount, currency)}`;
-      const asked = parts.map((part) => ({ ...part, amount: parts.length === 1 ? String(amount) : "" }));
-      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description }), asked, progress,
-        (amounts) => shareAdvice(payment, amounts));
+      const asked = parts.map((part) => withAmount(part, parts.length === 1 ? String(amount) : ""));
+      return sendRefund(order, { payment, body, total: moneyIn(amount, currency), parts: asked, advise: (amounts) => shareAdvice(payment, amounts) }, progress);
     },
   });
-  field.select();
 }
 
 /**
  * Opens the dialog that returns all that is left of one of an order's payments.
- * @param {Order} shown
+ * @param {Order} order
  */
-export function openReverseDialog({ key, payments, opened }) {
+export function openReverseDialog(order) {
+  const { key, payments, opened } = order;
   const candidates = reversiblePayments(payments);
   const choice = select("payment", Object.fromEntries(candidates.map((payment, i) => [i, `Capture ${payments.indexOf(payment) + 1}: ${titleOf(payment)}`])));
   const other = preselect(choice, candidates, opened);
@@ -245,7 +237,7 @@ export function openReverseDialog({ key, payments, opened }) {
     const onlyOptional = openParts(payment).length === 0;
     const parts = [...openParts(payment), ...(onlyOptional || company.included() ? optionalParts(payment) : [])];
     const total = limit && limit.left !== "0" ? moneyIn(limit.left, limit.currency) : "the rest";
-    return { payment, onlyOptional, total, parts: parts.map((part) => ({ ...part, amount: String(part.left) })) };
+    return { payment, onlyOptional, total, parts: parts.map((part) => withAmount(part, String(part.left))) };
   };
   const preview = () => {
     const { parts, total } = read();
@@ -262,7 +254,8 @@ export function openReverseDialog({ key, payments, opened }) {
   };
   choice.addEventListener("change", choose);
   choose();
-  openDialog({
+  openMoneyDialog({
+    subject: key,
     title: "Reverse this payment?",
     intro: "Use this if the payment was a mistake. These amounts go back, in one transfer.",
     body: [other, payments.length > 1 && labelled("Payment", choice), el("table", {}, effects), company.element, labelled("Reason", reference), terms.element, early.element],
@@ -271,8 +264,7 @@ export function openReverseDialog({ key, payments, opened }) {
       const { payment, parts, total, onlyOptional } = read();
       const body = { all: true, company_parts: onlyOptional || company.read(), reference: reference.value.trim() || undefined, ...terms.read() };
       await early.check(payment, body.effective_date, progress.signal);
-      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description: `refund of ${total}` }), parts, progress,
-        () => " To pay back only that, reverse the payment again.");
+      return sendRefund(order, { payment, body, total, parts, advise: () => " To pay back only that, reverse the payment again." }, progress);
     },
   });
 }

@@ -2,7 +2,8 @@
 // and whether a date before the payment is meant.
 
 import { get, invalid } from "./api.js";
-import { el, fill, input, labelled, select } from "./dom.js";
+import { confirmation } from "./dialog.js";
+import { el, fill, labelled, select } from "./dom.js";
 import { date, moneyIn } from "./format.js";
 import { may } from "./session.js";
 
@@ -48,11 +49,9 @@ async function dayOf({ effective_date, committed_at }, signal) {
 
 /** Returns the question about a refund that is dated before its payment. It is hidden until then. */
 export function earlyDateQuestion() {
-  const agreed = input("before_payment", { type: "checkbox" });
-  const element = el("div");
-  let asked = "";
+  const question = confirmation();
   return {
-    element,
+    element: question.element,
     /**
      * Throws a Problem if a day is before that of a payment, unless the user has agreed to it.
      * @param {api.Transfer} payment
@@ -63,12 +62,8 @@ export function earlyDateQuestion() {
       if (!day) return;
       const paidOn = await dayOf(payment, signal);
       if (day >= paidOn) return;
-      const question = `Book it on ${date(day)}, before the payment on ${date(paidOn)}`;
-      if (question === asked && agreed.checked) return;
-      asked = question;
-      agreed.checked = false;
-      fill(element, el("label", "check", agreed, question));
-      throw invalid("The refund would count before its payment. Change the date, or confirm it above.");
+      question.require(`Book it on ${date(day)}, before the payment on ${date(paidOn)}`,
+        "The refund would count before its payment. Change the date, or confirm it above.");
     },
   };
 }

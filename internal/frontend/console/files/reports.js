@@ -7,6 +7,11 @@ import { capital, money } from "./format.js";
 import { isBanks, plainUnits } from "./summary.js";
 
 /** @typedef {{from?: string, to: string, known_at: string, year_from?: string}} Head */
+/** @typedef {{groups?: string | null, year_start?: string | null, subtotals?: string | null, gross?: string | null}} Options as in a page's address */
+/** @typedef {{name: string, kind: string, type?: string}} Line */
+
+/** @param {string} day YYYY-MM-DD */
+const dayBefore = (day) => new Date(Date.parse(day) - 86_400_000).toISOString().slice(0, 10);
 
 /**
  * Returns the address of an account's statement with exactly the payments of a report.
@@ -27,26 +32,37 @@ const rowClass = ({ kind }) => (kind === "subtotal" ? kind : "");
 export class Figures {
   /**
    * @param {Head} head
-   * @param {string | null} groups the patterns that the report was asked with
+   * @param {Options} options that the report was asked with
    * @param {string} [currency]
    */
-  constructor(head, groups, currency = "") {
+  constructor(head, options, currency = "") {
     this.head = head;
-    this.groups = groups;
+    this.options = options;
     this.currency = currency;
   }
 
-  /** @param {{name: string, kind: string}} line */
-  #address({ name, kind }) {
+  /**
+   * Returns the page that has the same figure, or "".
+   * @param {Line} line
+   * @param {string} column of a trial balance
+   */
+  #address({ name, kind, type }, column = "") {
     const { from, to, known_at, year_from } = this.head;
-    const group = { name, currency: this.currency, from, to, known_at, groups: this.groups };
-    if (kind === "group") return withQuery("#/books/group", group);
+    const group = { name, currency: this.currency, from, to, known_at, ...this.options };
+    /** @param {string | undefined} first @param {string} last */
+    const income = (first, last) => withQuery("#/books/income-statement", { from: first, to: last, known_at });
+    if (kind === "group") return withQuery("#/books/group", { ...group, overdrawn: this.options.gross && "false" });
     if (kind === "overdrawn") return withQuery("#/books/group", { ...group, overdrawn: "true" });
-    if (kind === (year_from ? "year_earnings" : "earnings")) return withQuery("#/books/income-statement", { from: year_from, to, known_at });
+    if (kind === "earnings") return income(undefined, year_from ? dayBefore(year_from) : to);
+    if (kind === "year_earnings") return income(year_from, to);
+    // These balances begin at zero in each financial year, unlike those of a statement.
+    const restarts = year_from && kind === "company" && (type === "revenue" || type === "expense");
+    if (restarts && column.startsWith("closing")) return income(year_from, to);
+    if (restarts && column.startsWith("opening") && from) return income(year_from, dayBefore(from));
     return kind === "company" || kind === "customer" ? statementAddress(this.head, name, this.currency) : "";
   }
 
-  /** @param {{name: string, kind: string}} line */
+  /** @param {Line} line */
   name(line) {
     const href = this.#address(line);
     const text = ["earnings", "year_earnings", "in_transit"].includes(line.kind) ? capital(line.name) : line.name;
@@ -55,13 +71,15 @@ export class Figures {
   }
 
   /**
-   * Returns an amount that links to the same page as its line's name, which is the keyboard's stop.
-   * @param {{name: string, kind: string}} line
+   * Returns an amount with its link. The keyboard skips it if the line's name leads to the same page.
+   * @param {Line} line
    * @param {string} amount
+   * @param {string} [column]
    */
-  amount(line, amount) {
-    const href = this.#address(line);
-    return href ? el("a", { href, class: "figure", tabindex: -1 }, money(amount, this.currency)) : money(amount, this.currency);
+  amount(line, amount, column) {
+    const href = this.#address(line, column);
+    const text = money(amount, this.currency);
+    return href ? el("a", { href, class: "figure", tabindex: href === this.#address(line) && -1 }, text) : text;
   }
 }
 
@@ -90,7 +108,7 @@ export function trialTable(figures, lines, total) {
     el("tbody", {}, lines.map((line, i) => [
       total && (i === 0 || line.type !== lines[i - 1].type) && sectionRow(typeTitles[line.type], 3),
       el("tr", rowClass(line), el("td", {}, figures.name(line), movements(line)),
-        trialColumns.map(([field, classes]) => el("td", classes, line[field] !== "0" && figures.amount(line, line[field])))),
+        trialColumns.map(([field, classes]) => el("td", classes, line[field] !== "0" && figures.amount(line, line[field], field)))),
     ])),
     total && el("tfoot", {}, el("tr", {}, el("td", {}, "Total", movements(total)),
       trialColumns.map(([field, classes]) => el("td", classes, money(total[field], figures.currency)))))));
@@ -115,31 +133,31 @@ const sectionRows = (figures, title, { lines, total }) => el("tbody", {}, sectio
  * Shows each currency of a report under its own title. Plain units come last.
  * @template {{currency?: string}} C
  * @param {Head & {currencies: C[]}} report
- * @param {string | null} groups
+ * @param {Options} options
  * @param {(figures: Figures, c: C) => HTMLElement} show
  */
-const byCurrency = (report, groups, show) => [...report.currencies].sort((a, b) => Number(!a.currency) - Number(!b.currency))
-  .map((c) => el("section", "currency", el("h3", {}, c.currency ?? "Units"), show(new Figures(report, groups, c.currency), c)));
+const byCurrency = (report, options, show) => [...report.currencies].sort((a, b) => Number(!a.currency) - Number(!b.currency))
+  .map((c) => el("section", "currency", el("h3", {}, c.currency ?? "Units"), show(new Figures(report, options, c.currency), c)));
 
 /**
  * @param {api.TrialBalance} report
- * @param {string | null} groups
+ * @param {Options} options
  */
-export const trialBalance = (report, groups) => byCurrency(report, groups, (figures, c) => trialTable(figures, c.lines, c.total));
+export const trialBalance = (report, options) => byCurrency(report, options, (figures, c) => trialTable(figures, c.lines, c.total));
 
 /**
  * @param {api.IncomeStatement} report
- * @param {string | null} groups
+ * @param {Options} options
  */
-export const incomeStatement = (report, groups) => byCurrency(report, groups, (figures, c) =>
+export const incomeStatement = (report, options) => byCurrency(report, options, (figures, c) =>
   el("table", "report short", sectionRows(figures, "Revenue", c.revenue), sectionRows(figures, "Expenses", c.expenses),
     el("tfoot", {}, totalRow(figures, "Net income", c.net_income))));
 
 /**
  * @param {api.BalanceSheet} report
- * @param {string | null} groups
+ * @param {Options} options
  */
-export const balanceSheet = (report, groups) => byCurrency(report, groups, (figures, c) => {
+export const balanceSheet = (report, options) => byCurrency(report, options, (figures, c) => {
   const unclassified = c.unclassified.lines.length > 0;
   return el("div", "two half sheet",
     el("table", "report", sectionRows(figures, "Assets", c.assets)),

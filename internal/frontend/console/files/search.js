@@ -2,10 +2,12 @@
 
 import { asProblem, find, get, url, withQuery } from "./api.js";
 import { button, dot, el, fill, input, svg } from "./dom.js";
-import { day, money, when, words } from "./format.js";
+import { day, isoDate, money, moneyIn, splitMoney, when, words } from "./format.js";
 import { findHold } from "./order.js";
 import { searchHolds, searchPayments } from "./payments.js";
+import { session } from "./session.js";
 import { actorNames, fundsThen, holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { previewAmount } from "./typedamount.js";
 
 /**
  * @typedef {object} Hit
@@ -26,7 +28,7 @@ const typingPauseMs = 150;
 /** Opens the search, with this text in its field. */
 export function openSearch(preset = "") {
   const field = input("search", {
-    value: preset, placeholder: "Order, name, e-mail or id", enterkeyhint: "search", autofocus: true,
+    value: preset, placeholder: "Order, name, e-mail, amount or id", enterkeyhint: "search", autofocus: true,
     "aria-label": "Search", role: "combobox", "aria-expanded": "true", "aria-controls": "found",
   });
   const results = el("div", { class: "found", id: "found", role: "listbox", "aria-label": "Results", tabindex: -1 });
@@ -96,7 +98,7 @@ export function openSearch(preset = "") {
     current.abort();
     dialog.remove();
   });
-  addEventListener("hashchange", close, { once: true });
+  for (const type of ["hashchange", "sessionend"]) addEventListener(type, close, { once: true });
   document.body.append(dialog);
   dialog.showModal();
   field.select();
@@ -187,7 +189,35 @@ async function findAll(text, signal) {
     Holds: distinct([hold, ...byParty.holds, ...byWords.holds]).slice(0, maxOthers).map((h) => ({ ...holdHit(h), exact: h.key === hold?.key })),
     Accounts: accounts.map((a) => ({ ...accountHit(a), exact: a === account || a.name === name })),
   };
+  const isWhole = /^\d+(,\d{3})*$/.test(text); // more likely an order's number
+  if (!isWhole || Object.values(groups).flat().length === 0) groups["By amount"] = await attempt(amountHits(text, signal)) ?? [];
   return { groups, warnings: [...warnings] };
+}
+
+/** Amounts are not indexed, so the search for one begins with a period. */
+const amountDays = 30;
+
+/**
+ * If a text is an amount, returns a hit that leads to its search in each currency that it can have.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ * @returns {Promise<Hit[]>}
+ */
+async function amountHits(text, signal) {
+  // A wrong guess only finds other payments, so a search may be more lenient than a form.
+  const { number, named } = splitMoney(text.replace(/\s*\p{Sc}\s*/u, "").replace(/^(\d+),(\d\d?)\b/, "$1.$2"));
+  if (!/^\d[\d,.]*$/.test(number)) return [];
+  const { accounts, currencies } = session.owner
+    ? { ...await get("/v1/accounts", { query: { limit: 256 }, signal }), currencies: [] }
+    : { ...await get("/console/activity", { signal }), accounts: [] };
+  const codes = new Set([...accounts, ...currencies].map(({ currency }) => currency));
+  const from = isoDate(new Date().setDate(new Date().getDate() - amountDays));
+  return [...codes].flatMap((currency) => {
+    const amount = currency && (named ?? currency) === currency && previewAmount(number, currency);
+    if (!amount) return [];
+    const address = withQuery("#/transfers", { amount: moneyIn(amount, currency), from });
+    return [{ address, title: `Payments of ${moneyIn(amount, currency)}`, detail: `in the last ${amountDays} days` }];
+  });
 }
 
 /**

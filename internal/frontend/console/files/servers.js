@@ -13,6 +13,9 @@ import { learnersRow } from "./split.js";
 const salesRunning = "The sales are invented: a simulated marketplace makes them while this page is open. Kill any server, and watch them continue.";
 const salesStopped = "The simulated marketplace is stopped. Start it to watch invented sales continue while servers fail.";
 
+/** Servers that reach each other elect a leader in about a second. */
+const stalledAfterMs = 5000;
+
 export class Servers {
   #summary = el("summary", {}, dot("open", "Asking the servers …"));
   #figures = el("div", "figures");
@@ -26,17 +29,23 @@ export class Servers {
   /** @type {api.Status | undefined} */
   status;
   #faults;
+  #output = el("pre", { class: "output", role: "status", hidden: true });
   /** @type {Map<string, HTMLElement>} the places that are updated, so that a button survives a refresh */
   #places = new Map();
   /** @type {Map<number, number>} */
   #lastSeenMs = new Map();
+  /** @type {Map<string, number>} since when each cluster has had no majority that follows a leader */
+  #leaderlessSinceMs = new Map();
   #signal;
 
   /** @param {AbortSignal} signal */
   constructor(signal) {
     this.#signal = signal;
-    this.#faults = new Faults(signal);
-    this.#inside.append(this.#faults.output);
+    this.#faults = new Faults(signal, (line, result) => {
+      this.#output.hidden = false;
+      update(this.#output, `> ${line}\n${result}`.trim());
+    });
+    this.#inside.append(this.#output);
   }
 
   async detectDemo() {
@@ -65,7 +74,7 @@ export class Servers {
   #runInView(line) {
     this.element.open = true;
     const done = this.#faults.run(line);
-    this.#faults.output.scrollIntoView({ block: "nearest" });
+    this.#output.scrollIntoView({ block: "nearest" });
     return done;
   }
 
@@ -89,11 +98,12 @@ export class Servers {
       const label = `${demo.marketplace ? "Stop" : "Start"} the marketplace`;
       update(this.#marketplace, button("marketplace", label, () => this.#switchMarketplace(!demo.marketplace)));
     }
-    const { state, sentence, detail } = health(status);
+    const clusters = status.shards.map((cluster) => assess(cluster, this.#isStalled(assess(cluster))));
+    const { state, sentence, detail } = health(status, clusters);
     update(this.#summary, dot(state, sentence), el("span", "soft", detail));
     document.title = `${state ? sentence : title} – raftbank`;
     update(this.#figures, live && figures(live.seconds));
-    for (const cluster of status.shards.map(assess)) {
+    for (const cluster of clusters) {
       const row = this.#place(cluster.cluster, this.#clusters, () => el("div", { class: "cluster", role: "group", "aria-label": cluster.cluster }));
       update(this.#place(`about ${cluster.cluster}`, row, () => el("div", "about")),
         el("b", {}, cluster.cluster), el("small", {}, `term ${Math.max(...cluster.servers.map((s) => s.term))}`),
@@ -102,6 +112,22 @@ export class Servers {
       for (const server of cluster.servers) this.#showServer(server, cluster, row);
     }
     update(this.#learners, learnersRow(status));
+  }
+
+  /**
+   * Reports whether a cluster lacks a majority that could elect a leader. The demo knows its faults.
+   * In any other bank, only an election that does not end shows that servers cannot reach each other.
+   * @param {Cluster} assessed
+   */
+  #isStalled({ cluster, voters, mostServe }) {
+    if (mostServe) {
+      this.#leaderlessSinceMs.delete(cluster);
+      return false;
+    }
+    const sinceMs = this.#leaderlessSinceMs.get(cluster) ?? performance.now();
+    this.#leaderlessSinceMs.set(cluster, sinceMs);
+    const faulty = voters.filter(({ server }) => this.#faults.conditions[server]);
+    return faulty.length >= voters.length / 2 || performance.now() - sinceMs > stalledAfterMs;
   }
 
   /**

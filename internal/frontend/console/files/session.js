@@ -1,8 +1,9 @@
 // Signs users in and out. The server keeps the token in a cookie that scripts cannot read.
 // Under single sign-on, a proxy keeps the session instead, and adds a token to each request.
 
-import { asProblem, call, find, get, onUnauthorized, proxy } from "./api.js";
-import { button, dot, el, fill, input, labelled } from "./dom.js";
+import { asProblem, bindToSession, call, find, get, onUnauthorized, proxy } from "./api.js";
+import { button, byID, dot, el, fill, input, labelled } from "./dom.js";
+import { sentence } from "./format.js";
 
 /** The user of this page. It does not change: signing in as another user reloads the page. */
 export const session = {
@@ -17,8 +18,13 @@ export const session = {
   upTo: "",
 };
 
-/** The client server that serves this page. The name of its own token is empty in an open bank, and for owners. */
-export const clientServer = { token: "" };
+/** The client server that serves this page. */
+export const clientServer = {
+  /** The name of its own token. It is empty in an open bank, and for owners. */
+  token: "",
+  /** The id of its bank. */
+  bank: "",
+};
 
 /**
  * Reports whether the user has a right. It only decides what is offered: the server checks again.
@@ -59,32 +65,40 @@ let demo;
 
 /**
  * Reports whether this is the bank of raftbank demo.
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  */
 export const isDemo = async (signal) => (demo ??= await find("/demo", { signal }) !== null);
 
-/** Finds out who is signed in, asking for a token if the bank requires one. */
+/** Finds out who is signed in. Without a token, it asks for one and throws a Problem. */
 export async function startSession() {
   try {
     const holder = await get("/console/login", {});
-    Object.assign(session, userOf(holder));
-    clientServer.token = holder.via ?? "";
+    Object.assign(session, { name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [], paysFrom: holder.pays_from ?? "", upTo: holder.up_to ?? "" });
+    Object.assign(clientServer, { token: holder.via ?? "", bank: holder.bank });
+    bindToSession(holder.session);
   } catch (error) {
     const problem = asProblem(error);
-    if (proxy.signOutURL && problem.fields.status === 403) await askToSignInAgain(problem.message);
+    if (proxy.signOutURL && problem.fields.status === 403) endSession(problem.message);
     throw problem;
   }
 }
 
-/** @param {api.Holder} holder */
-const userOf = (holder) => ({ name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [], paysFrom: holder.pays_from ?? "", upTo: holder.up_to ?? "" });
+/** The tabs of this console share the cookie, so they reload when one of them signs in or out. */
+const tabs = new BroadcastChannel(`raftbank ${location.pathname}`);
+tabs.addEventListener("message", () => { location.reload(); });
 
-/** @type {Promise<void> | undefined} all requests that need a token wait for the same form */
-let asking;
+function reloadTabs() {
+  tabs.postMessage(null);
+  location.reload();
+}
+
+/** Set while the page is about to be replaced, or asks the user to sign in. */
+let ended = false;
+
+const stillSignedIn = el("p", { role: "alert" });
 
 export async function signOut() {
-  // Requests that fail from now on wait for the reload, which would discard a form and its token.
-  asking = new Promise(() => undefined);
+  ended = true; // a form that asked for a token now would be discarded by the reload
   if (proxy.signOutURL) {
     location.replace(proxy.signOutURL);
     return;
@@ -92,66 +106,60 @@ export async function signOut() {
   try {
     await call("POST", "/console/logout", {});
   } catch (error) {
-    asking = undefined;
-    throw error;
+    ended = false;
+    fill(stillSignedIn, `You are still signed in. ${asProblem(error).message} Sign out again later, or delete this site's cookies.`);
+    byID("notices").prepend(stillSignedIn);
+    return;
   }
   history.replaceState(null, "", "#/");
-  location.reload();
+  reloadTabs();
 }
 
-onUnauthorized((reason) => {
-  asking ??= proxy.signOutURL ? askToSignInAgain(reason) : askForToken().finally(() => (asking = undefined));
-  return asking;
-});
+/**
+ * Clears the page, and asks the user to sign in. Only a reload leaves that state.
+ * @param {string} reason
+ */
+function endSession(reason) {
+  if (ended) return;
+  ended = true;
+  dispatchEvent(new Event("sessionend"));
+  const why = el("p", {}, sentence(reason));
+  const dialog = el("dialog", { "aria-labelledby": "sign-in" }, proxy.signOutURL ? proxyForm(why) : tokenForm(why));
+  dialog.addEventListener("close", () => { dialog.showModal(); }); // Escape: there is nothing to see without a token
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+onUnauthorized(endSession);
 
 /**
  * Offers a new sign-in at the proxy. The link signs out first, because the proxy would keep sending
  * the refused token. Following it automatically could loop.
- * @param {string} reason
- * @returns {Promise<void>} never resolves, because the user leaves the page
+ * @param {HTMLElement} why
  */
-function askToSignInAgain(reason) {
-  showSignIn(el("form", {}, el("h2", { id: "sign-in" }, "You are not signed in to this bank"), el("p", {}, reason),
-    el("p", {}, el("a", { href: proxy.signOutURL }, "Sign in again"))));
-  return new Promise(() => undefined);
-}
+const proxyForm = (why) => el("form", {}, el("h2", { id: "sign-in" }, "You are not signed in to this bank"), why,
+  el("p", {}, el("a", { href: proxy.signOutURL }, "Sign in again")));
 
-/** @param {HTMLElement} form */
-function showSignIn(form) {
-  const dialog = el("dialog", { "aria-labelledby": "sign-in" }, form);
-  dialog.addEventListener("close", () => { dialog.showModal(); }); // Escape: there is nothing to see without a token
-  document.body.append(dialog);
-  dialog.showModal();
-  return dialog;
-}
-
-/** @returns {Promise<void>} */
-function askForToken() {
+/** @param {HTMLElement} why */
+function tokenForm(why) {
   const token = input("token", { type: "password", required: true });
   const status = el("p", { role: "status" });
-  const form = el("form", {}, el("h2", { id: "sign-in" }, "This bank requires a token"), labelled("Token", token), status,
+  const form = el("form", {}, el("h2", { id: "sign-in" }, "This bank requires a token"), why, labelled("Token", token), status,
     el("div", "line", button("sign-in", "Sign in", null, { class: "main" })),
     el("p", "soft", "Shops get their token from the bank's operator. Operators create one on a machine that has bank.key: ",
       el("code", {}, "raftbank token create NAME --rights accounts,operate")));
-  const dialog = showSignIn(form);
-  return new Promise((resolve) => {
-    const submit = async () => {
-      try {
-        const user = userOf(await call("POST", "/console/login", { body: { token: token.value.trim() } }));
-        if (session.name && JSON.stringify(user) !== JSON.stringify(session)) {
-          location.reload(); // the page shows another user's data and buttons
-          return;
-        }
-        dialog.remove();
-        resolve();
-      } catch (error) {
-        fill(status, dot("no", asProblem(error).message));
-      }
-    };
-    form.addEventListener("submit", (event) => {
-      event.preventDefault();
-      if (isSecureContext) void submit();
-      else fill(status, dot("no", "Open this page over HTTPS or on localhost, so that the token is not sent unencrypted."));
-    });
+  const submit = async () => {
+    try {
+      await call("POST", "/console/login", { body: { token: token.value.trim() } });
+      reloadTabs();
+    } catch (error) {
+      fill(status, dot("no", asProblem(error).message));
+    }
+  };
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    if (isSecureContext) void submit();
+    else fill(status, dot("no", "Open this page over HTTPS or on localhost, so that the token is not sent unencrypted."));
   });
+  return form;
 }

@@ -1,50 +1,48 @@
-// What the holder of a token with an owner sees. The API returns only that owner's accounts and payments.
+// What the holder of a token with an owner sees. The server divides the owner's transfers into the
+// lists, and adds those up for the cards.
 
 import { get, prepare } from "./api.js";
 import { button, card, columns, dot, el, heading, headline, update } from "./dom.js";
 import { money } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
-import { inUse, searchPayments } from "./payments.js";
+import { inUse } from "./payments.js";
 import { may, session } from "./session.js";
-import { accountLink, amountCells, leadingCells, outsideKind, stateMark, summarize, titleOf, transferAddress, withSpace } from "./summary.js";
+import { accountLink, amountCells, leadingCells, stateMark, summarize, titleOf, transferAddress, withSpace } from "./summary.js";
 import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
 
-/** @param {api.Transfer} transfer */
-const isRefund = (transfer) => !!transfer.refund_of;
+const route = "/console/shop/{list}";
 
-/** @param {api.Transfer} transfer */
-const isPayout = (transfer) => !isRefund(transfer) && (transfer.parts ?? []).some((p) => outsideKind(p, transfer.summary) === "Payout");
+/** How many transfers are searched at a time for the rare ones of a list. */
+const sparsePage = 200;
 
 /** @param {View} view */
 export async function shopPage(view) {
   const { signal } = view;
   const accounts = await readAccounts(signal);
   const sums = el("section", { class: "sums", "aria-label": "Money" });
-  const note = el("p", { class: "note soft", role: "status" });
-  const payments = shopList(signal, { keep: (t) => !isPayout(t) && !isRefund(t), row: paymentRow, size: 15, empty: "No payments yet." });
-  const payouts = shopList(signal, { keep: isPayout, row: sideRow, size: 4, empty: "No recent payouts." });
-  const refunds = shopList(signal, { keep: isRefund, row: sideRow, size: 4, empty: "No recent refunds." });
+  const payments = shopList(signal, { name: "payments", row: paymentRow, size: 15 });
+  const payouts = shopList(signal, { name: "payouts", row: sideRow, size: 4 });
+  const refunds = shopList(signal, { name: "refunds", row: sideRow, size: 4 });
   const holds = accounts.map((a) => holdsCard(a.name ?? a.account, "incoming-holds", signal));
   /** @param {string} title @param {typeof payouts} list @param {string} path */
   const side = (title, { body, list }, path) => card(title, null, list.note, el("table", {}, body), el("a", { class: "more", href: `#/${path}` }, `All ${path}`));
   showPage(view, session.owner,
     heading(session.owner, "Your balance, payments, payouts and refunds.",
       may("transfer") && button("pay-out", "Pay out", () => { openPayDialog({ from: accounts.at(0)?.name, to: "@world" }); })),
-    el("div", {}, sums, note),
+    sums,
     el("div", "two",
-      card("Payments", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), downloadButtons(() => prepare("GET", "/v1/transfers", {}))),
-        el("table", {}, columns(["Time", "wide"], ["Order"], ["Paid", "n wide"], ["Fee", "n wide"], ["Net", "n"], ["", "code"]), payments.body),
-        payments.list.note, payments.list.more),
+      card("Payments and refunds", el("span", "line", el("a", { class: "button", href: "#/transfers" }, "Filter"), payments.downloads), payments.list.note,
+        el("table", {}, columns(["Time", "wide"], ["Order"], ["Paid", "n wide"], ["Fees, tax", "n wide"], ["Net", "n"], ["", "code"]), payments.body),
+        payments.list.more),
       el("div", "stack", holds.map((h) => h.element), side("Payouts to your bank", payouts, "payouts"), side("Refunds", refunds, "refunds"))));
   await Promise.all([
     every(5000, signal, async () => {
       const query = { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
       const [current, totals] = await Promise.all([readAccounts(signal), get("/console/shop", { query, signal })]);
       update(sums, sumCards(current, totals));
-      update(note, incomplete(totals) && dot("warn", incomplete(totals)));
     }),
     every(5000, signal, async () => inUse(payments.body) || payments.list.refresh()),
     every(30_000, signal, () => Promise.all([payouts.list, refunds.list, ...holds].map((list) => list.refresh()))),
@@ -56,99 +54,104 @@ const readAccounts = async (signal) => (await get("/v1/accounts", { query: { lim
 
 /**
  * @param {api.AccountSummary[]} accounts
- * @param {api.OwnerSums} sums
+ * @param {api.ShopSums} sums
  */
-function sumCards(accounts, { currencies, payout_days }) {
-  /** @param {"balance" | "earned_today" | "paid_out"} field */
-  const figures = (field) => currencies.map(({ [field]: amount, currency = "" }) =>
-    (amount ? headline(amount, currency) : el("p", "soft", `Too many accounts to add up ${currency}`)));
-  /** @param {string} title @param {HTMLElement[]} amounts @param {import("./dom.js").Child} remark */
-  const sumCard = (title, amounts, remark) => el("div", "card", el("h2", {}, title), amounts, el("p", "soft", remark));
+function sumCards(accounts, sums) {
+  const doubt = sums.in_doubt && "A payment that is in doubt is not included.";
+  const gap = incomplete(sums) || doubt;
+  /** @param {"balance" | "earned_today" | "paid_out"} field @param {string} absent */
+  const figures = (field, absent) => sums.currencies.map(({ [field]: amount, currency = "" }) =>
+    (amount ? headline(amount, currency) : el("p", "soft", `${absent} ${currency}`)));
+  /** @param {string} title @param {HTMLElement[]} amounts @param {string | false | undefined} warning @param {import("./dom.js").Child} remark */
+  const sumCard = (title, amounts, warning, remark) => el("div", "card", el("h2", {}, title), amounts, warning && el("p", "soft", dot("warn", warning)), el("p", "soft", remark));
   return [
-    sumCard("Balance", figures("balance"),
+    sumCard("Balance", figures("balance", "Too many accounts to add up"), doubt,
       accounts.length ? ["Statements: ", ...accounts.flatMap((a, i) => [i > 0 && ", ", accountLink(a.name ?? a.account)])] : "You have no accounts yet."),
-    sumCard("Earned today", figures("earned_today"), "by commit time, after fees and refunds"),
-    sumCard("Paid out", figures("paid_out"), `in the last ${payout_days} days, by commit time`),
+    sumCard("Earned today", figures("earned_today", "Still adding up"), gap, "The net amounts of today's payments and refunds"),
+    sumCard("Paid out", figures("paid_out", "Still adding up"), gap, `In the last ${sums.payout_days} days, less returned payouts`),
   ];
 }
 
 /**
- * Returns a list of those of the owner's transfers that pass a test.
  * @param {AbortSignal} signal
- * @param {{keep: (transfer: api.Transfer) => boolean, row: (transfer: api.Transfer) => HTMLElement, size: number, empty: string}} options
+ * @param {{name: api.ShopList, row: (line: api.ShopLine, name: api.ShopList) => HTMLElement, size: number}} options
  */
-function shopList(signal, { keep, row, size, empty }) {
+function shopList(signal, { name, row, size }) {
   const body = el("tbody");
   const short = row === sideRow;
+  const path = { list: name };
+  /** @type {PagedList<api.ShopLine>} */
   const list = new PagedList({
-    empty,
+    empty: `No ${name} yet.`,
     atLeast: short ? 1 : size,
+    isMain: !short,
     async read(after) {
-      const page = await searchPayments({ limit: row === paymentRow ? size : 200 }, after, signal);
-      return { ...page, items: page.items.filter(keep) };
+      const page = await get(route, { path, query: { limit: name === "payments" ? size : sparsePage, after, allow_partial: true }, signal });
+      return { items: page.lines, next: page.next, warning: incomplete(page) };
     },
-    show: (transfers) => { update(body, (short ? transfers.slice(0, size) : transfers).map(row)); },
+    show: (lines) => { update(body, (short ? lines.slice(0, size) : lines).map((line) => row(line, name))); },
   });
-  return { body, list };
+  return { body, list, downloads: downloadButtons(() => prepare("GET", route, { path })) };
 }
 
 /**
- * Returns the owner's share of a transfer, with the fees of all fee accounts.
- * @param {api.Transfer} transfer
+ * @param {api.ShopLine} line
+ * @param {api.ShopList} list
  */
-function shareOf({ summary }) {
-  const share = summary?.owner;
-  return share && { gross: share.before_all_fees ?? share.gross, fees: share.all_fees ?? share.fees, net: share.net };
+function leadOf(line, list) {
+  const { transfer, fees, currency } = line;
+  const isReturned = list === "payouts" && Boolean(transfer.refund_of);
+  const mark = isReturned ? dot("warn", "returned") : list === "refunds" && transfer.status === "committed" ? null : stateMark(transfer);
+  const party = list === "payouts" ? "" : partyOf(line);
+  const detail = [party ? withSpace(mark) : mark, party, BigInt(fees) > 0n && `${party && ", "}${money(fees, currency)} of fees and tax returned`].filter(Boolean);
+  const title = titleOf(transfer).replace(/^(Payment|Refund|Top-up)$/, (kind) => (list === "payouts" ? "Payout" : kind));
+  return { time: transfer.committed_at, address: transferAddress(transfer), title, detail: detail.length > 0 && detail };
 }
 
-/** @param {api.Transfer} transfer */
-function leadOf(transfer) {
-  const { payers, payees, currency } = summarize(transfer);
-  const { net = "0", fees = "0" } = shareOf(transfer) ?? {};
-  const party = isPayout(transfer) ? "" : BigInt(net) < 0n ? `to ${payees}` : `from ${payers === "@world" ? "outside the bank" : payers}`;
-  const mark = isRefund(transfer) ? null : stateMark(transfer);
-  const detail = [party ? withSpace(mark) : mark, party, BigInt(fees) > 0n && `, ${money(fees, currency)} of the fee returned`].filter(Boolean);
-  return { time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: detail.length > 0 && detail };
+/** @param {api.ShopLine} line */
+function partyOf({ transfer, gross, net }) {
+  const { payers, payees } = summarize(transfer);
+  /** @param {string} names */
+  const plain = (names) => (names === "@world" ? "outside the bank" : names);
+  if (gross === "0") return net === "0" ? "between your accounts" : "";
+  return BigInt(gross) < 0n ? `to ${plain(payees)}` : `from ${plain(payers)}`;
 }
 
-/** @param {api.Transfer} transfer */
-function paymentRow(transfer) {
-  const owner = shareOf(transfer);
-  const currency = transfer.summary?.currency;
-  return el("tr", {}, leadingCells(leadOf(transfer)),
-    el("td", "n wide", owner && money(owner.gross, currency)),
-    el("td", "n wide", owner && owner.fees !== "0" && money(owner.fees, currency)),
-    amountCells(owner?.net ?? "", currency));
+/** @param {api.ShopLine} line @param {api.ShopList} list */
+function paymentRow(line, list) {
+  const { gross, fees, net, currency } = line;
+  return el("tr", {}, leadingCells(leadOf(line, list)),
+    el("td", "n wide", money(gross, currency)),
+    el("td", "n wide", fees !== "0" && money(fees, currency)),
+    amountCells(net, currency));
 }
 
-/** @param {api.Transfer} transfer */
-function fullRow(transfer) {
-  const { amount, currency } = summarize(transfer);
-  return el("tr", {}, leadingCells(leadOf(transfer)), amountCells(amount, currency));
-}
+/** @param {api.ShopLine} line @param {api.ShopList} list */
+const fullRow = (line, list) => el("tr", {}, leadingCells(leadOf(line, list)), amountCells(line.net, line.currency));
 
 /**
  * A row for a narrow card, with the time below the title.
- * @param {api.Transfer} transfer
+ * @param {api.ShopLine} line
+ * @param {api.ShopList} list
  */
-function sideRow(transfer) {
-  const row = fullRow(transfer);
+function sideRow(line, list) {
+  const row = fullRow(line, list);
   row.className = "narrow";
   return row;
 }
 
 /**
  * @param {View} view
- * @param {{title: string, sentence: string, keep: (transfer: api.Transfer) => boolean}} options
+ * @param {{name: api.ShopList, title: string, sentence: string}} options
  */
-async function listPage(view, { title, sentence, keep }) {
-  const { body, list } = shopList(view.signal, { keep, row: fullRow, size: 20, empty: `No ${title.toLowerCase()} yet.` });
-  showPage(view, title, heading(title, sentence), el("section", { class: "card", "aria-label": title }, el("table", {}, body), list.note, list.more));
+async function listPage(view, { name, title, sentence }) {
+  const { body, list, downloads } = shopList(view.signal, { name, row: fullRow, size: 20 });
+  showPage(view, title, heading(title, sentence, downloads), el("section", { class: "card", "aria-label": title }, list.note, el("table", {}, body), list.more));
   await every(30_000, view.signal, () => list.refresh());
 }
 
 /** @param {View} view */
-export const payoutsPage = (view) => listPage(view, { title: "Payouts", sentence: "Money that has left this bank for yours, newest first.", keep: isPayout });
+export const payoutsPage = (view) => listPage(view, { name: "payouts", title: "Payouts", sentence: "Money that has left this bank for yours, newest first." });
 
 /** @param {View} view */
-export const refundsPage = (view) => listPage(view, { title: "Refunds", sentence: "Newest first. To refund a payment, open it.", keep: isRefund });
+export const refundsPage = (view) => listPage(view, { name: "refunds", title: "Refunds", sentence: "What each refund changed in your balance, newest first. To refund a payment, open it." });

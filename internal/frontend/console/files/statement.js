@@ -3,7 +3,7 @@
 import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
 import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
-import { actorLinks, effectiveNote, holdAddress, leadingCells, outsideKind, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
+import { actorLinks, effectiveNote, holdAddress, leadingCells, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period, withoutNames } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
@@ -11,14 +11,7 @@ const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: 
 /** @type {Record<string, string | undefined>} the words for entries that do not change the balance */
 const pendingWords = { reserved: "reserved for", announced: "expected from", released: "aborted transfer with", held: "held for", hold_adjusted: "hold decreased for", hold_ended: "hold ended for", hold_lowered: "hold lowered for" };
 
-/** @typedef {api.Entry & {account: string, roles: api.Roles}} Line an entry with what its page says */
-
-/** @param {Line} line */
-function kindOf({ result, refund_of, counterparty = "", account, roles }) {
-  if (pendingWords[result]) return "pending";
-  if (refund_of) return "refund";
-  return result === "opening" || outsideKind({ from: counterparty, to: account }, roles) ? "world" : "payment";
-}
+/** @typedef {api.Entry & {roles: api.Roles}} Line an entry with what its page says */
 
 /** Precedes every effective date. Without any period, the API would go by commit time. */
 const earliestDay = "1971-01-01";
@@ -31,8 +24,9 @@ const byEffectiveDate = (query) => query.get("by") === "effective";
  * @param {URLSearchParams} query
  */
 function selection(query) {
-  const [from, to, known_at, currency] = ["from", "to", "known_at", "currency"].map((name) => query.get(name) ?? "");
-  return { currency: currency === plainUnits ? "" : currency, ...(byEffectiveDate(query) ? { effective_from: from || (to ? "" : earliestDay), effective_to: to, known_at } : period(query)) };
+  const [from, to, known_at, currency, kind, text] = ["from", "to", "known_at", "currency", "kind", "text"].map((name) => query.get(name) ?? "");
+  const days = byEffectiveDate(query) ? { effective_from: from || (to ? "" : earliestDay), effective_to: to, known_at } : period(query);
+  return { currency: currency === plainUnits ? "" : currency, kind, text, ...days };
 }
 
 /**
@@ -50,27 +44,23 @@ function knownAtNote(query) {
  * @param {import("./view.js").View} view
  * @param {string} name
  * @param {string[]} currencies the account's own, or all in which a company account has been used
+ * @param {() => void} [onFilter] is called after view.query has changed
  */
-export function statementCard(view, name, currencies) {
+export function statementCard(view, name, currencies, onFilter) {
   const { query, signal } = view;
   if (currencies.length > 1 && !query.get("currency")) query.set("currency", currencies[0] || plainUnits);
   let currency = "";
-  const route = "/v1/accounts/{account}/entries";
+  const route = "/console/statement/{account}";
   const path = { account: name };
   const [body, count, balances, known] = [el("tbody"), el("span", "soft"), el("p", "note soft"), el("p", "note soft")];
   const table = el("div", "scroll", el("table", "statement", columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body));
   /** @type {string | undefined} the balance at the end of a period */
   let closing;
-  /** @param {Line} entry */
-  const matches = (entry) => {
-    const { title, detail } = describe(entry, name, currency);
-    const text = [title, detail, entry.id, money(entry.amount, currency), ...Object.values(entry.metadata ?? {})].join(" ").toLowerCase();
-    const kind = query.get("kind");
-    return (kind ? kindOf(entry) === kind : kindOf(entry) !== "pending") && text.includes(query.get("text")?.toLowerCase() ?? "");
-  };
+  /** @type {PagedList<Line>} */
   const list = new PagedList({
     empty: "No entries.",
     atLeast: 10,
+    isMain: true,
     async read(after) {
       const page = await get(route, { path, query: { ...selection(query), after, limit: query.get("text") || query.get("kind") ? 200 : 40 }, signal });
       if (page.currency && query.get("currency") === plainUnits) throw invalid("This account has a statement in plain units only while it has some.");
@@ -78,32 +68,37 @@ export function statementCard(view, name, currencies) {
       if (!after) closing = undefined;
       closing ??= page.closing_balance;
       update(balances, [page.opening_balance && `Opening balance ${money(page.opening_balance, currency)}. `, closing && `Closing balance ${money(closing, currency)}.`]);
+      /** @type {api.Roles} */
       const roles = { outside_accounts: page.outside_accounts ?? [] };
-      const lines = page.entries.map((entry) => ({ ...entry, account: name, roles }));
+      const lines = page.entries.map((entry) => ({ ...entry, roles }));
       const warnings = [page.provisional && query.get("to") && "Provisional: this period can still get more entries.", page.names_missing && withoutNames(page.names_missing)];
-      return { items: lines.filter(matches), next: page.next, warning: warnings.filter(Boolean).join(" ") };
+      return { items: lines, next: page.next, warning: warnings.filter(Boolean).join(" ") };
     },
     show(entries, complete) {
       update(count, entries.length > 0 && `${complete ? "" : "Latest "}${counted(entries.length, "line")}`);
       update(known, knownAtNote(query));
       update(/** @type {HTMLElement} */ (table.querySelector("th")), byEffectiveDate(query) ? "Date" : "Time");
       update(body, entries.map((entry) => {
-        const posted = kindOf(entry) !== "pending";
+        const posted = !pendingWords[entry.result];
         return el("tr", {}, entryCells(entry, describe(entry, name, currency), byEffectiveDate(query)),
           el("td", posted ? "n" : "n soft", posted ? signed(entry.amount, currency) : money(abs(BigInt(entry.amount)), currency)),
           el("td", "n", posted && money(entry.balance, currency)));
       }));
     },
   });
+  const reload = () => {
+    onFilter?.();
+    return list.load();
+  };
   const element = card("Statement", count,
-    filterForm(view, () => list.load(),
+    filterForm(view, reload,
       el("label", "grow", "Search", input("text", { type: "search", placeholder: "Order, name or amount" })), labelled("Kind", select("kind", kinds)),
       currencies.length > 1 && labelled("Currency", select("currency", Object.fromEntries(currencies.map((code) => [code || plainUnits, code || "Units"])))),
       el("span", "break"),
       labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
       labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
       downloadButtons(() => prepare("GET", route, { path, query: selection(query) }))),
-    table, balances, known, list.note, list.more);
+    list.note, table, balances, known, list.more);
   // By effective date, every read goes through all of the account's rows since the period began.
   addEventListener("bankchange", () => void (byEffectiveDate(query) && list.load()), { signal });
   if (byEffectiveDate(query)) void list.load();

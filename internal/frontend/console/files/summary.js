@@ -64,31 +64,22 @@ export function outsideKind({ from, to }, { outside_accounts: outside = [] } = b
 export const isPayeesFee = ({ from, to }, parts, { fee_accounts: fees = [] } = builtInRoles) =>
   (fees.includes(to) && parts.some((p) => p.to === from)) || (fees.includes(from) && parts.some((p) => p.from === to));
 
-/** @param {string[]} names */
-const distinct = (names) => [...new Set(names)];
-
 /**
  * Describes a transfer by the API's summary. The response to a payment has only a total, and the
  * amount is empty if there is neither.
- * @param {Pick<api.Transfer, "parts" | "refund_of" | "total" | "summary">} transfer
- * @param {api.Roles | undefined} roles
+ * @param {Pick<api.Transfer, "parts" | "total" | "summary">} transfer
  */
-export function summarize({ parts: all, refund_of, total, summary }, roles = summary) {
-  const customers = (all ?? []).filter((p) => !isBanks(p.from) || !isBanks(p.to));
-  const parts = summary && customers.length ? customers : all ?? [];
-  const main = parts.filter((p) => !isPayeesFee(p, parts, roles));
-  const currency = (summary ?? main.at(0))?.currency ?? "";
-  // A refund mirrors the parts of its payment, so there it is the receiving side that passes nothing on.
-  const first = main.filter((p, i) => !main.slice(0, i).some((earlier) => (refund_of ? earlier.from === p.to : earlier.to === p.from)));
-  const exchange = !!all?.some((p) => p.from === "@fx") && all.some((p) => p.to === "@fx");
-  /** @param {api.Part[]} list @param {"from" | "to"} side */
-  const names = (list, side) => distinct(list.filter((p) => !exchange || p[side] !== "@fx").map((p) => (exchange ? p[side] : shortName(p[side], p.currency))));
-  const paying = refund_of ? [] : parts.filter((p) => summary?.payers.includes(p.from));
+export function summarize({ parts: all, total, summary }) {
+  const parts = all ?? [];
+  const currency = (summary ?? parts.at(0))?.currency ?? "";
+  const exchange = parts.some((p) => p.from === "@fx") && parts.some((p) => p.to === "@fx");
+  /** @param {string[]} accounts */
+  const names = (accounts = []) => listed(accounts.map((account) => (exchange ? account : shortName(account, currency))));
   return {
     currency, exchange,
     amount: (summary ?? total?.find((m) => (m.currency ?? "") === currency))?.amount ?? "",
-    payers: listed(names(paying, "from")) || listed(names(exchange ? main : first, "from")),
-    payees: listed(names(refund_of && !exchange ? first : main, "to")),
+    payers: names(summary?.from),
+    payees: names(summary?.to),
   };
 }
 

@@ -40,11 +40,13 @@ export class Totals {
   #charts = el("div", "totals");
   #others = el("div", "totals");
   #note = el("p", { class: "note soft", role: "status" });
-  element = el("section", { class: "overview", "aria-label": "Money" }, el("div", "top", this.#heading, this.#tabs), this.#charts, this.#others, this.#note);
+  element = el("section", { class: "overview", "aria-label": "Money" }, el("div", "top", this.#heading, this.#tabs), this.#note, this.#charts, this.#others);
   /** @type {api.Activities | undefined} */
   #activities;
   /** @type {Map<string, ChartCard>} by currency and figure */
   #cards = new Map();
+  /** Why the figures are incomplete or old. Each card repeats it, since a phone shows only one. */
+  #warning = "";
   #owed;
   #view;
   #live;
@@ -66,10 +68,14 @@ export class Totals {
       this.#activities = await get("/console/activity", { query: { time_zone: zone }, signal: this.#view.signal });
     } catch (error) {
       update(this.#note, dot("warn", `These amounts are not up to date: ${asProblem(error).message}`));
+      this.#warning = "Not up to date";
+      for (const card of this.#cards.values()) card.warn(this.#warning);
+      this.#showOthers();
       return;
     }
     const { days, currencies, silent } = this.#activities;
     const warning = incomplete(this.#activities);
+    this.#warning = warning && "Incomplete";
     update(this.#period, this.#live ? livePeriod : dailyPeriod(days[0], zone));
     update(this.#note, warning && dot("warn", warning));
     this.#showCharts(days, !warning);
@@ -108,6 +114,7 @@ export class Totals {
       this.#cards.set(key, card);
       if (this.#live) card.showLive(figure, complete);
       else card.showDays(figure, days);
+      card.warn(this.#warning);
       return card.element;
     });
     update(this.#charts, elements);
@@ -121,14 +128,18 @@ export class Totals {
       el("a", { href: withQuery("#/", { currency: code || plainUnits }), "aria-current": code === currency && "page" }, code || "Units")));
     update(this.#others,
       figures.slice(maxCharts).map((figure) => el("div", "card", el("h2", {}, meanings[figure.name].title),
-        headline(figure.total, currency), el("p", "soft", meanings[figure.name].definition))),
-      this.#activities && this.#owed.card(currency), companyCard(shown));
+        headline(figure.total, currency), mark(this.#warning), el("p", "soft", meanings[figure.name].definition))),
+      this.#activities && this.#owed.card(currency), companyCard(shown, this.#warning));
   }
 }
+
+/** @param {string} warning */
+const mark = (warning) => warning && dot("warn", warning);
 
 /** A figure with its chart. */
 class ChartCard {
   #total = el("div");
+  #mark = el("div");
   #place = el("div", "drawing");
   element;
   /** @type {Chart | undefined} */
@@ -146,7 +157,13 @@ class ChartCard {
     const { title, definition } = meanings[name];
     this.#title = title;
     this.#currency = currency;
-    this.element = el("div", "card charted", el("h2", {}, title), this.#total, this.#place, el("p", "soft", definition));
+    this.element = el("div", "card charted", el("h2", {}, title), this.#total, this.#mark, this.#place, el("p", "soft", definition));
+  }
+
+  /** @param {string} warning or "" */
+  warn(warning) {
+    this.#mark.hidden = !warning;
+    update(this.#mark, mark(warning));
   }
 
   /**
@@ -198,14 +215,15 @@ const comparison = (change, currency) =>
 /**
  * Has one column of amounts, because a phone cannot fit two with nine decimal places.
  * @param {api.Activity} activity
+ * @param {string} warning
  */
-function companyCard({ currency, to_company, from_company }) {
+function companyCard({ currency, to_company, from_company }, warning) {
   /** @param {string} title @param {string} direction @param {string | undefined} amount */
   const row = (title, direction, amount = "0") =>
     (amount === "0" ? [] : [el("tr", {}, el("td", {}, title, " ", el("span", "soft", direction)), amountCells(amount, currency))]);
   const rows = Object.entries(typeTitles).flatMap(([type, title]) =>
     [...row(title, "received from customers", to_company[type]), ...row(title, "paid to customers", from_company[type])]);
-  return rows.length > 0 && el("div", "card company", el("h2", {}, "Company accounts"), el("table", {}, el("tbody", {}, rows)));
+  return rows.length > 0 && el("div", "card company", el("h2", {}, "Company accounts"), mark(warning), el("table", {}, el("tbody", {}, rows)));
 }
 
 /** What the company owes its customers. */

@@ -2,7 +2,8 @@
 
 import { asProblem, download, withQuery } from "./api.js";
 import { button, byID, dot, el, fill, loading, toast, update } from "./dom.js";
-import { listed, midnight } from "./format.js";
+import { listed, midnight, sentence } from "./format.js";
+import { savedPages, savePlace } from "./returning.js";
 
 /**
  * @typedef {object} View
@@ -23,7 +24,7 @@ export function reportFailure(source, message) {
   if (message) failures.set(source, message);
   else failures.delete(source);
   const first = [...failures.values()].at(0);
-  update(byID("lost"), first && `${first} Retrying …`);
+  update(byID("lost"), first && `${sentence(first)} Retrying …`);
   byID("lost").hidden = !first;
 }
 
@@ -103,6 +104,7 @@ export class PagedList {
   #next = "";
   #reads = 0;
   #extended = false;
+  #pages = 0;
   #options;
 
   /**
@@ -111,6 +113,7 @@ export class PagedList {
    * @param {(items: T[], complete: boolean) => void} options.show
    * @param {string} options.empty what to say if there are no items
    * @param {number} [options.atLeast] how many items to look for before stopping at a short page
+   * @param {boolean} [options.isMain] after Back, the list is as long as it was. A page can have one such list.
    */
   constructor(options) {
     this.#options = options;
@@ -142,13 +145,16 @@ export class PagedList {
 
   /** @param {string} cursor */
   async #read(cursor) {
-    const { read, show, empty, atLeast = 1 } = this.#options;
+    const { read, show, empty, atLeast = 1, isMain } = this.#options;
     const mine = ++this.#reads;
-    this.#extended = cursor !== "";
+    const restored = isMain && !cursor ? savedPages() : 0;
+    this.#extended = cursor !== "" || restored > 0;
     const found = [];
     let [next, warning] = [cursor, ""];
+    let pages = 0;
+    const wantsMore = () => pages < restored || (found.length < atLeast && pages < maxPagesAtOnce);
     try {
-      for (let pages = 0; pages === 0 || (next && found.length < atLeast && pages < maxPagesAtOnce); pages++) {
+      for (; pages === 0 || (next && wantsMore()); pages++) {
         const page = await read(next);
         if (mine !== this.#reads) return; // a later read has replaced this one
         found.push(...page.items);
@@ -160,11 +166,14 @@ export class PagedList {
       if (mine !== this.#reads) return;
       update(this.note, dot(problem.temporary ? "warn" : "no", problem.message));
       if (cursor) return;
+      this.#extended = false;
       [this.items, this.more.hidden] = [[], true];
       show([], false);
       return;
     }
     this.items = cursor ? [...this.items, ...found] : found;
+    this.#pages = cursor ? this.#pages + pages : pages;
+    if (isMain && cursor) savePlace({ pages: this.#pages });
     this.#next = next;
     this.more.hidden = !next;
     update(this.note, warning ? dot("warn", warning) : !this.items.length && (next ? "Nothing found so far." : empty));
@@ -196,6 +205,8 @@ export function bindFilters({ query, signal }, form, onChange) {
   for (const control of controls) control.value = query.get(control.name) ?? "";
   let timer = 0;
   const apply = () => {
+    clearTimeout(timer);
+    timer = 0;
     if (signal.aborted) return;
     for (const { name, value } of controls) query.set(name, value.trim());
     history.replaceState(null, "", withQuery(location.hash.split("?")[0] || "#/", Object.fromEntries(query)));
@@ -205,6 +216,10 @@ export function bindFilters({ query, signal }, form, onChange) {
     clearTimeout(timer);
     timer = setTimeout(apply, 200);
   });
+  // A download must have the filters that were typed just before it.
+  form.addEventListener("click", () => {
+    if (timer) apply();
+  }, { capture: true });
   form.addEventListener("submit", (event) => { event.preventDefault(); });
   return controls;
 }
@@ -283,6 +298,7 @@ export function downloadButtons(list, { prefix = "", hint = "Download the whole 
  */
 export function showPage({ main, signal }, title, ...children) {
   signal.throwIfAborted();
+  reportFailure(main);
   document.title = `${title} – raftbank`;
   fill(main, ...children);
 }

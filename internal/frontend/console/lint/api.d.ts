@@ -38,7 +38,7 @@ declare namespace api {
   type TrialSums = TrialBalance["currencies"][number]["total"];
 
   // The responses of the routes that are not in the document (routes.Private).
-  interface Holder { name: string; owner?: string; rights: string[] | null; via?: string; pays_from?: string; up_to?: string }
+  interface Holder { name: string; bank: string; session: string; owner?: string; rights: string[] | null; via?: string; pays_from?: string; up_to?: string }
   interface Live { seconds: Second[]; failed: Failed[] }
   interface Second { committed: number; refused: number; between: number; p50_us: number }
   interface Movement { id: string; from: string; to: string; amount: string; currency?: string }
@@ -49,8 +49,12 @@ declare namespace api {
   interface Activities extends Omit<Totals, "totals" | "time_zone"> { days: string[]; currencies: Activity[] }
   interface Share { account: string; currency?: string; changes: Partial<Record<string, string>>; total: string }
   interface PaymentSums { currency?: string; paid: string; refunded: string; captured: string; shares: Share[] }
-  interface OwnerMoney { currency?: string; balance?: string; earned_today: string; paid_out: string }
-  interface OwnerSums extends Omit<Totals, "totals" | "time_zone"> { currencies: OwnerMoney[]; payout_days: number }
+  interface Coverage { silent?: string[]; behind?: string[] }
+  interface ShopMoney { currency?: string; balance?: string; earned_today?: string; paid_out?: string }
+  interface ShopSums extends Coverage { currencies: ShopMoney[]; payout_days: number; in_doubt?: boolean }
+  type ShopList = "payments" | "payouts" | "refunds";
+  interface ShopLine { transfer: Transfer; currency?: string; gross: string; fees: string; net: string }
+  interface ShopPage extends Coverage { lines: ShopLine[]; next?: string; names_missing?: string[] }
   interface Seen { steps: { at_us: number; actor: string; text: string }[] | null }
   interface InDoubt { transfers: Movement[]; more: boolean }
   interface Demo { servers: Record<string, string>; marketplace: boolean }
@@ -61,7 +65,7 @@ declare namespace api {
   interface Group { name: string; first: number; last: number; servers: number[] }
   interface Replica { server: number; role: string; term: number; term_suffix?: string; commit: number; condition: string; log?: LogEntry[] }
   interface LogEntry { index: number; term: number; kind: "empty" | "transfer" | "prepare" | "finish" | "tombstone" | "bookkeeping" }
-  interface Action { number: number; title: string; running: boolean }
+  interface Action { number: number; title: string; running: boolean; result: string }
   interface Scene extends Action {
     topic: string;
     before: Replica[];

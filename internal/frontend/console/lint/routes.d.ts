@@ -4,6 +4,9 @@ declare namespace routes {
   interface Json<T> { content: { "application/json": T } }
   interface Returns<T> { responses: { 200: Json<T> } }
 
+  type Public = import("./openapi.js").paths;
+  type Entries = Public["/v1/accounts/{account}/entries"]["get"];
+
   /** The routes that are not in the OpenAPI document, in the form of those that are. */
   interface Private {
     "/console/login": {
@@ -15,7 +18,14 @@ declare namespace routes {
     "/console/activity": { get: Returns<api.Activities> & { parameters: { query?: { time_zone?: string } } } };
     "/console/owed": { get: Returns<api.Owed> & { parameters: { query?: { at?: string } } } };
     "/console/order": { get: Returns<api.PaymentSums> & { parameters: { query?: { payments?: string; payer?: string } } } };
-    "/console/shop": { get: Returns<api.OwnerSums> & { parameters: { query?: { time_zone?: string } } } };
+    "/console/shop": { get: Returns<api.ShopSums> & { parameters: { query?: { time_zone?: string } } } };
+    "/console/shop/{list}": {
+      get: Returns<api.ShopPage> & { parameters: { path: { list: api.ShopList }; query?: { limit?: number; after?: string; allow_partial?: boolean } } };
+    };
+    "/console/statement/{account}": {
+      get: Omit<Entries, "parameters"> & { parameters: { path: { account: string }; query?: Entries["parameters"]["query"] & { kind?: string; text?: string } } };
+    };
+    "/console/ranking": Public["/v1/accounts"];
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
     "/console/in-doubt": { get: Returns<api.InDoubt> };
     "/demo": { get: Returns<api.Demo> & { parameters: { query?: { page?: "overview" } } } };
@@ -25,7 +35,7 @@ declare namespace routes {
     "/demo/faults": { post: Returns<{ text: string }> & { requestBody: Json<{ line: string }> } };
   }
 
-  type Paths = import("./openapi.js").paths & Private;
+  type Paths = Public & Private;
   type Method = "GET" | "PUT" | "POST" | "PATCH" | "DELETE";
 
   /** The routes that answer a method with JSON. */

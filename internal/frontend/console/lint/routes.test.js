@@ -70,8 +70,8 @@ await download(prepare("GET", "/v1/transfers", { query: misspelledQuery }), "csv
 // @ts-expect-error unchecked address
 await send({ method: "GET", path: "v1/transfers" });
 
-const progress = { signal, say() {} };
-const description = "transfer";
-await sendOnce("", () => ({ ...prepare("PUT", "/v1/transfers/{id}", { path, body }), description }), progress);
+const progress = { signal, say() {}, close() {} };
+const draft = /** @type {const} */ ({ kind: "payment", description: "payment", subject: "" });
+(await sendOnce(() => ({ ...draft, parts: [], prepared: prepare("PUT", "/v1/transfers/{id}", { path, body }) }), progress)).total;
 // @ts-expect-error the route does not return a transfer
-await sendOnce("", () => ({ ...prepare("PUT", "/v1/books/time-zone", { body: { time_zone: "UTC" } }), description }), progress);
+(await sendOnce(() => ({ ...draft, parts: [], prepared: prepare("PUT", "/v1/books/time-zone", { body: { time_zone: "UTC" } }) }), progress)).total;
