@@ -16,6 +16,7 @@ type MetadataPlace struct {
 // MetadataPlaces examines up to n of the accounts that List returns, and returns those that have
 // metadata and that keep accepts. It reads no rows. next is as for Filter.
 func (s *State) MetadataPlaces(prefix, after string, n int, keep func(*Account) bool) (places []MetadataPlace, next string) {
+	places = make([]MetadataPlace, 0, min(n, s.Customers()))
 	for name, slot := range s.accounts.NamesFrom(max(prefix, after)) {
 		switch {
 		case !strings.HasPrefix(name, prefix):
@@ -39,5 +40,8 @@ func (s *State) IsCurrent(p *MetadataPlace) bool {
 	return ok && row == p.Row
 }
 
-// MetadataAt returns the text at a place. It may have been erased if the place is not current.
-func (a *Archive) MetadataAt(p *MetadataPlace) string { return a.rows.operationAt(p.Row).Text() }
+// AppendMetadata appends the text at a place. It may have been erased if the place is not current.
+func (a *Archive) AppendMetadata(b []byte, p *MetadataPlace) []byte {
+	var records [1 + maxTextRecords]Record
+	return a.rows.appendOperationAt(records[:0], p.Row).AppendText(b)
+}

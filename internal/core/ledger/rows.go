@@ -213,7 +213,10 @@ const usualRecords = 4
 // operationAt reads the operation whose first row is at a position. The rows of a commit or an abort
 // have no text.
 func (s *State) operationAt(position uint64) Operation {
-	op := make(Operation, 0, usualRecords)
+	return s.appendOperationAt(make(Operation, 0, usualRecords), position)
+}
+
+func (s *State) appendOperationAt(op Operation, position uint64) Operation {
 	r := &s.scratch.read
 	for p := position; p < s.history.Len(); p++ {
 		s.history.Read(p, r)

@@ -32,7 +32,7 @@ func (oldestVoteIndex) Totals(*ledger.Archive, *serverapi.TotalsQuery) *serverap
 
 func (oldestVoteIndex) Linked(_ []ledger.Target, from, _ uint64) ([]uint64, uint64) { return nil, from }
 
-func (oldestVoteIndex) MetadataFilter(*serverapi.AccountSearch) func(map[string]string) bool {
+func (oldestVoteIndex) MetadataFilter(*serverapi.AccountSearch) func([]byte) bool {
 	return nil
 }
 

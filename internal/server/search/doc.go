@@ -59,5 +59,6 @@
 //
 //   - Deciding whether a payment matches a search: match in match.go.
 //   - Deciding whether a text has the words of a search: matches in pattern.go.
+//   - Skipping an account's metadata without decoding it: rulesOut in accounts.go.
 //   - Deciding what counts as volume: setShare in tally.go.
 package search

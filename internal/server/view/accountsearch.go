@@ -22,10 +22,12 @@ const (
 // accountSearch is a query.AccountSearch in progress.
 type accountSearch struct {
 	request query.AccountList
-	matches func(metadata map[string]string) bool
+	matches func(stored []byte) bool
 	places  []ledger.MetadataPlace
 	matched []bool // for each place that the scan has read
 	next    string // the name to continue after if all places are read
+	// lastErasure is State.LastErasure at the time of the request.
+	lastErasure uint64
 }
 
 // SearchAccounts returns the scan that answers a query.AccountSearch.
@@ -37,7 +39,8 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 	if utf8.RuneCountInString(q.Text) > serverapi.MaxSearchText || len(q.Metadata) > serverapi.MaxSearchPairs {
 		return nil, errors.New("the search has too much text, or too many metadata pairs")
 	}
-	s, index := &accountSearch{request: m.AccountList}, v.Index
+	s := &accountSearch{request: m.AccountList, lastErasure: v.State.LastErasure()}
+	index := v.Index
 	if !q.Exact {
 		s.places, s.next = v.State.MetadataPlaces(q.Prefix, m.Cursor, ledger.MaxAccountsScanned, accountFilter(s.request))
 	} else if first, _ := v.State.MetadataPlaces(q.Prefix, "", 1, accountFilter(s.request)); len(first) == 1 && first[0].Name == q.Prefix {
@@ -53,19 +56,17 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 // read checks the accounts' metadata in order, until it has one more match than a page holds.
 func (s *accountSearch) read(a *ledger.Archive) {
 	var found, bytes int
+	var text []byte
+	s.matched = make([]bool, 0, len(s.places))
 	for i := 0; i < len(s.places) && found <= Lines(s.request.Limit) && bytes < maxMetadataBytes; i++ {
 		a.Pause()
-		text := a.MetadataAt(&s.places[i])
-		s.matched, bytes = append(s.matched, s.matchesText(text)), bytes+len(text)
+		text = a.AppendMetadata(text[:0], &s.places[i])
+		bytes += len(text)
+		s.matched = append(s.matched, s.matches(text))
 		if s.matched[i] {
 			found++
 		}
 	}
-}
-
-func (s *accountSearch) matchesText(text string) bool {
-	metadata := serverapi.ParseMetadata(text)
-	return metadata != nil && s.matches(*metadata)
 }
 
 // want says what answer reads, apart from metadata that has just been written.
@@ -83,19 +84,21 @@ func (s *accountSearch) want(p *ledger.Prefetch) {
 func (s *accountSearch) answer(v *View) (any, error) {
 	out := &serverapi.Accounts{Accounts: []serverapi.Account{}}
 	keep := accountFilter(s.request)
+	erased := v.State.LastErasure() != s.lastErasure // otherwise the scan has read intact texts
 	rechecked := 0
 	for i := range s.places {
 		p := &s.places[i]
 		if i == len(s.matched) || rechecked == maxRechecked {
 			return out, nil
 		}
-		if changed := !v.State.IsCurrent(p); changed || s.matched[i] {
+		changed := (erased || s.matched[i]) && !v.State.IsCurrent(p)
+		if changed || s.matched[i] {
 			n, _ := v.State.Find(p.Name)
 			text := v.State.MetadataOf(&n)
 			if changed {
 				rechecked++
 			}
-			if keep(&n.Account) && (!changed || s.matchesText(text)) {
+			if keep(&n.Account) && (!changed || s.matches([]byte(text))) {
 				if len(out.Accounts) == Lines(s.request.Limit) {
 					return out, nil
 				}

@@ -26,9 +26,9 @@ type SearchIndex interface {
 	// refers to one of the targets. It may return other rows too. end is at most to, and equals
 	// from if the index does not cover those rows.
 	Linked(targets []ledger.Target, from, to uint64) (rows []uint64, end uint64)
-	// MetadataFilter returns a function that reports whether an account's metadata matches a query.
-	// That function reads nothing, so the event loop may call it too.
-	MetadataFilter(q *serverapi.AccountSearch) func(metadata map[string]string) bool
+	// MetadataFilter returns a function that reports whether an account's stored metadata matches
+	// a query. That function reads nothing, so the event loop may call it too, but not concurrently.
+	MetadataFilter(q *serverapi.AccountSearch) func(stored []byte) bool
 }
 
 // Matches is what a SearchIndex has found. Next and Behind are as in serverapi.SearchPage.
