@@ -206,7 +206,7 @@ func (b Books) refill(ctx context.Context, at *mergedCursor, readers []*shareRea
 		pages, errs := conn.Gather(ctx, empty, func(ctx context.Context, r *shareReader) (serverapi.Period, error) {
 			page := query.StatementArgs{
 				Account: shard.Account(at.Account), Currency: shard.CurrencyOf(at.Currency), Cursor: at.Cursors[r.shard], Limit: uint32(2 * limit),
-				Encoding: serverapi.CompactStatement,
+				Encoding: serverapi.Compact,
 			}
 			return conn.Query(ctx, b.c.view, r.shard, 0, query.Period.With(query.PeriodArgs{StatementArgs: page, Period: query.Between(at.FromNs, at.ToNs)}))
 		})

@@ -176,7 +176,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
 		q := query.StatementArgs{
 			Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency),
-			Encoding: serverapi.CompactStatement,
+			Encoding: serverapi.Compact,
 		}
 		if o.period != "" {
 			p, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Period.With(query.PeriodArgs{StatementArgs: q, Period: o.period}))

@@ -5,17 +5,18 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"unicode/utf8"
 
 	"raftbank/api"
 	"raftbank/internal/support/codec"
 )
 
-// Encoding says how an answer travels. Any value but Compact means JSON, which is all that clients
-// and servers up to 0.9.0 know.
+// Encoding says how an answer travels. Any value but Compact means JSON. The answer shows which
+// encoding it has, so a server may ignore the request for one.
 type Encoding string
 
 // Compact is a binary encoding that decodes to the same value as JSON does, in a fraction of the
-// time. The functions in layouts.go define its layout.
+// time. The functions in layouts.go and statementencoding.go define its layout.
 //
 // Released clients read exactly those fields, so an answer that uses a field added later must be
 // sent as JSON, or in an encoding with another name.
@@ -29,6 +30,8 @@ const usualAnswerBytes = 1024
 type coder struct {
 	out []byte
 	in  *codec.Reader // nil while writing
+	// currency is that of most parts, which are then read without an allocation.
+	currency api.Currency
 }
 
 // encodeAnswer returns the body of a reply.
@@ -84,6 +87,21 @@ func (c *coder) texts(all ...*string) {
 	c.out = appendTexts(c.out, all...)
 }
 
+func appendTexts(b []byte, texts ...*string) []byte {
+	for _, text := range texts {
+		b = appendText(b, *text)
+	}
+	return b
+}
+
+// appendText appends a string. Like JSON, it replaces each byte of invalid UTF-8 with U+FFFD.
+func appendText(b []byte, text string) []byte {
+	if !utf8.ValidString(text) {
+		text = string([]rune(text))
+	}
+	return appendSized(b, text)
+}
+
 func (c *coder) flags(all ...*bool) {
 	for _, flag := range all {
 		if c.in != nil {
@@ -110,6 +128,14 @@ func (c *coder) ids(all ...*api.ID) {
 			c.out = append(c.out, id[:]...)
 		}
 	}
+}
+
+func (c *coder) parts(parts *[]Part) {
+	if c.in != nil {
+		*parts = readParts(c.in, c.currency)
+		return
+	}
+	c.out = appendParts(c.out, *parts)
 }
 
 // metadata codes the pairs as a nullable list, in the order of their keys.

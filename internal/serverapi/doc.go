@@ -8,7 +8,7 @@
 //
 // In JSON, ids, accounts, amounts and balances are strings; indexes, server numbers and latencies are
 // numbers; a leader is a server number or null. Pages of events and of statements also have a binary
-// encoding, which a request can ask for: see CompactEvents and CompactStatement.
+// encoding, which a request can ask for: see CompactEvents and Compact.
 //
 // Read first: Payment in payment.go.
 package serverapi

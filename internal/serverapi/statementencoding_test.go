@@ -27,13 +27,13 @@ func requireSameAsJSON(t *testing.T, p *Period) {
 	t.Helper()
 	var want Period
 	require.NoError(t, json.Unmarshal(mustJSON(p), &want))
-	for _, c := range []StatementEncoding{"", CompactStatement} {
+	for _, c := range []Encoding{"", Compact} {
 		var period Period
-		require.NoError(t, period.UnmarshalBinary(EncodePeriod(c, p)))
+		require.NoError(t, period.UnmarshalBinary(p.Encode(c)))
 		require.Equal(t, want, period)
 
 		var history History
-		require.NoError(t, history.UnmarshalBinary(EncodeHistory(c, &p.History)))
+		require.NoError(t, history.UnmarshalBinary(p.History.Encode(c)))
 		require.Equal(t, want.History, history)
 	}
 }
@@ -54,7 +54,7 @@ func requireAllSet(t *testing.T, v reflect.Value, path string) {
 	}
 }
 
-// If this fails for a new field, read the comment on CompactStatement.
+// If this fails for a new field, read the comment on Compact.
 func TestCompactStatementLosesNoField(t *testing.T) {
 	p := fullPeriod()
 	requireAllSet(t, reflect.ValueOf(*p), "Period")
@@ -78,9 +78,9 @@ func TestStatementEncodingsAgree(t *testing.T) {
 
 func TestStatementsAreJSONByDefault(t *testing.T) {
 	p := fullPeriod()
-	for _, c := range []StatementEncoding{"", "of a later release"} {
-		require.Equal(t, mustJSON(p), EncodePeriod(c, p))
-		require.Equal(t, mustJSON(p.History), EncodeHistory(c, &p.History))
+	for _, c := range []Encoding{"", "of a later release"} {
+		require.Equal(t, mustJSON(p), p.Encode(c))
+		require.Equal(t, mustJSON(p.History), p.History.Encode(c))
 	}
 }
 
@@ -104,14 +104,14 @@ func TestCompactStatementKeepsItsLayout(t *testing.T) {
 		"070809ac020a0b" + // the line's numbers
 		"014101420143014401450146014701480149014a014b014c014d014e014f0150" + // its strings
 		"0001" + "01" + "0c0d0e0f03455552" // its flags, and one part
-	require.Equal(t, want, hex.EncodeToString(EncodeHistory(CompactStatement, &h)))
+	require.Equal(t, want, hex.EncodeToString(h.Encode(Compact)))
 
 	p := Period{History: h, OpeningBalance: "x", ClosingBalance: "y", Provisional: true}
-	require.Equal(t, want+"0178017901", hex.EncodeToString(EncodePeriod(CompactStatement, &p)))
+	require.Equal(t, want+"0178017901", hex.EncodeToString(p.Encode(Compact)))
 }
 
 func TestCompactStatementOfTheWrongLengthIsRefused(t *testing.T) {
-	body := EncodePeriod(CompactStatement, fullPeriod())
+	body := fullPeriod().Encode(Compact)
 	for n := range body {
 		require.Error(t, new(Period).UnmarshalBinary(body[:n]), "the first %d bytes", n)
 	}
@@ -120,8 +120,8 @@ func TestCompactStatementOfTheWrongLengthIsRefused(t *testing.T) {
 }
 
 func FuzzStatementPage(f *testing.F) {
-	f.Add(EncodePeriod(CompactStatement, fullPeriod()))
-	f.Add(EncodeHistory(CompactStatement, &fullPeriod().History))
+	f.Add(fullPeriod().Encode(Compact))
+	f.Add(fullPeriod().History.Encode(Compact))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		_ = new(History).UnmarshalBinary(body)
 		var p Period
@@ -133,4 +133,17 @@ func FuzzStatementPage(f *testing.F) {
 		}
 		requireSameAsJSON(t, &p)
 	})
+}
+
+func BenchmarkStatementPage(b *testing.B) {
+	h := &History{Currency: "EUR"}
+	for range 20 {
+		h.Lines = append(h.Lines, HistoryLine{
+			ID: "01J9ZQ6X3K4M8N2P5R7T9V1W3Y", Amount: "-1275", Text: `{"id":"order-4711","reference":"Books"}`,
+			Parts: []Part{{From: 1, To: 2, Currency: "EUR"}, {From: 1, To: 3, Currency: "EUR"}},
+		})
+	}
+	for b.Loop() {
+		_ = new(History).UnmarshalBinary(h.Encode(Compact))
+	}
 }

@@ -36,7 +36,7 @@ func (v *View) Statement(m query.StatementArgs) (any, error) {
 	if !ok { // see emptyOnChild
 		return h, nil
 	}
-	p := v.newStatementPage(account, h, func() []byte { return serverapi.EncodeHistory(m.Encoding, h) })
+	p := v.newStatementPage(account, h, func() []byte { return h.Encode(m.Encoding) })
 	scan := p.scan(func(a *ledger.Archive) error {
 		lines, next, err := a.Statement(&p.account, from, Lines(m.Limit))
 		p.setLines(a, lines)

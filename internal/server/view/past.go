@@ -168,7 +168,7 @@ func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
 	}
 	account, _ := v.State.Timeline(m.Account, m.Currency)
 	out := &serverapi.Period{History: *head, Provisional: from.Provisional}
-	p := v.newStatementPage(account, &out.History, func() []byte { return serverapi.EncodePeriod(m.Encoding, out) })
+	p := v.newStatementPage(account, &out.History, func() []byte { return out.Encode(m.Encoding) })
 	return p.scan(func(a *ledger.Archive) error {
 		page, err := a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m.Limit), Budget: v.budget()})
 		if err != nil {

@@ -69,7 +69,7 @@ type (
 		Cursor   string
 		Limit    uint32
 		// Encoding is ignored by servers up to 0.8.0. The answer shows which one it has.
-		Encoding serverapi.StatementEncoding `in:"Names"`
+		Encoding serverapi.Encoding `in:"Names"`
 	}
 	PeriodArgs struct {
 		StatementArgs

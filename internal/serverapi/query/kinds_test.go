@@ -25,7 +25,7 @@ func pin[A, R any](t *testing.T, k Kind[A, R], args A, want wire.QueryRequest) w
 
 // Servers up to 0.8.0 ignore the names in these requests.
 func TestStatementsAskForTheirEncodingInNames(t *testing.T) {
-	args := StatementArgs{Encoding: serverapi.CompactStatement}
+	args := StatementArgs{Encoding: serverapi.Compact}
 	names := []string{"c1"}
 	pin(t, Statement, args, wire.QueryRequest{Kind: 1, Names: names})
 	pin(t, Period, PeriodArgs{args, Between(1, 2)}, wire.QueryRequest{Kind: 53, Names: names, Text: "1 2"})
