@@ -39,7 +39,9 @@ type ReportHead struct {
 }
 
 // moment is a report's period, together with the commit time up to which the report includes
-// payments. That time is final on every cluster: no further payment can be dated at or before it.
+// payments. That time is final on every cluster that the report reads: no further payment can be
+// dated at or before it there.
+//
 // Cursors carry the moment as JSON, so that all pages of a report cover the same payments.
 type moment struct {
 	Bank string
@@ -52,7 +54,14 @@ type moment struct {
 
 // finalizePeriod chooses the commit time up to which a report includes payments, and waits until
 // that time is final on all clusters of the view.
-func (b Books) finalizePeriod(ctx context.Context, p Period) (m moment, err error) {
+func (b Books) finalizePeriod(ctx context.Context, p Period) (moment, error) {
+	return b.chooseMoment(ctx, p, false)
+}
+
+// chooseMoment is finalizePeriod. A read of one customer's account needs the time to be final only
+// on that account's cluster, and Books.dated waits for that. With oneCustomer, chooseMoment
+// therefore waits only if it must confirm that the period is closed.
+func (b Books) chooseMoment(ctx context.Context, p Period, oneCustomer bool) (m moment, err error) {
 	if m.Span.From, err = parseDay("first day", p.From); err != nil {
 		return m, err
 	}
@@ -75,27 +84,40 @@ func (b Books) finalizePeriod(ctx context.Context, p Period) (m moment, err erro
 		whole = conn.UnixNs(p.KnownAt) >= lastLockChangeNs(chart.Longest(first))
 		m.Span.KnownNs, todayNs = max(conn.UnixNs(p.KnownAt), 1), max(conn.UnixNs(p.KnownAt), 1)
 	}
+	// The period counts as closed only if it was already closed when KnownNs was chosen. A close
+	// that completed later may cover payments that committed after KnownNs.
+	wasClosed := whole && m.Span.To != 0 && m.Span.To <= chart.Longest(first).Chart.Closed
 	copies := first
-	for wait := (finalWait{since: time.Now()}); ; {
-		step := chart.AwaitFinal(copies, m.Span.KnownNs)
-		if step.Done() {
-			break
-		}
-		if err := wait.pause(ctx, step); err != nil {
-			return m, err
-		}
-		if copies, err = b.copies(ctx, b.c.routes.Shards(), step.FinalNs); err != nil {
+	step := chart.AwaitFinal(first, m.Span.KnownNs)
+	if !step.Done() && (wasClosed || !oneCustomer) {
+		if copies, err = b.awaitFinal(ctx, b.c.routes.Shards(), m.Span.KnownNs); err != nil {
 			return m, err
 		}
 	}
 	if err := m.complete(copies, todayNs); err != nil {
 		return m, err
 	}
-	// The period counts as closed only if it was already closed when KnownNs was chosen. A close
-	// that completed later may cover payments that committed after KnownNs.
-	m.Head.Closed = whole && m.Span.To <= min(chart.Longest(first).Chart.Closed, chart.Longest(copies).Chart.Closed)
+	m.Head.Closed = wasClosed && m.Span.To <= chart.Longest(copies).Chart.Closed
 	m.chart = copies[0].ForReport(&m.Span, b.c.topology.BankAccounts)
 	return m, nil
+}
+
+// awaitFinal waits until a time is final on some clusters, and returns their copies of the chart.
+func (b Books) awaitFinal(ctx context.Context, shards []shard.ID, atNs int64) ([]chart.Copy, error) {
+	wait := finalWait{since: time.Now()}
+	for {
+		copies, err := b.copies(ctx, shards, atNs)
+		if err != nil {
+			return nil, err
+		}
+		step := chart.AwaitFinal(copies, atNs)
+		if step.Done() {
+			return copies, nil
+		}
+		if err := wait.pause(ctx, step); err != nil {
+			return nil, err
+		}
+	}
 }
 
 // lastLockChangeNs returns the time at which the latest close was confirmed, or 0. No payment has
@@ -110,8 +132,8 @@ func lastLockChangeNs(c chart.Copy) (ns int64) {
 	return ns
 }
 
-// complete fills in the bank, the history lengths, the calendar and the report's head. copies must
-// have been read after m.Span.KnownNs became final.
+// complete fills in the bank, the history lengths, the calendar and the report's head. The lengths
+// are valid only if copies were read after m.Span.KnownNs became final.
 func (m *moment) complete(copies []chart.Copy, todayNs int64) error {
 	m.Bank, m.Rows = copies[0].Bank, map[shard.ID]uint64{}
 	z, err := zoneThrough(chart.Longest(copies).Chart, m.Span.To)

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math/big"
 	"slices"
 	"time"
@@ -58,8 +59,7 @@ func (b Books) dated(ctx context.Context, a Account, currency Currency, q server
 	}
 	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (pages []serverapi.DatedPage, _ error) {
 		for q := q; ; {
-			args := query.DatedArgs{Query: query.Encode(q), Account: shard.Account(a), Currency: shard.CurrencyOf(currency)}
-			page, err := conn.Query(ctx, b.c.view, s, 0, query.Dated.With(args))
+			page, err := b.datedPage(ctx, s, q, query.DatedArgs{Account: shard.Account(a), Currency: shard.CurrencyOf(currency)})
 			pages, q.Row = append(pages, page), page.Next
 			if err != nil || page.Next == 0 {
 				return pages, err
@@ -79,6 +79,23 @@ func (b Books) dated(ctx context.Context, a Account, currency Currency, q server
 	return d, nil
 }
 
+// datedPage asks a cluster for a page of the account in args, once q.KnownNs is final there.
+func (b Books) datedPage(ctx context.Context, s shard.ID, q serverapi.ReportQuery, args query.DatedArgs) (serverapi.DatedPage, error) {
+	args.Query = query.Encode(q)
+	args.At = query.At(q.KnownNs)
+	args.Encoding = serverapi.Compact
+	request := query.Dated.With(args)
+	page, err := conn.Query(ctx, b.c.view, s, 0, request)
+	if !errors.Is(err, ErrRefused) {
+		return page, err
+	}
+	// A leader refuses a time that is not final after a brief wait, and one of 0.10.0 does not wait.
+	if _, err := b.awaitFinal(ctx, []shard.ID{s}, q.KnownNs); err != nil {
+		return page, err
+	}
+	return conn.Query(ctx, b.c.view, s, 0, request)
+}
+
 // DatedBalance is an account's balance at the end of a day, with the sign that Client.Balance gives it.
 type DatedBalance struct {
 	Currency Currency `json:"currency,omitempty"`
@@ -94,7 +111,7 @@ func (b Books) Balance(ctx context.Context, a Account, p Period) (head ReportHea
 		return head, nil, badBooks("a balance has no first day; give only the last")
 	}
 	err = b.c.runWithCurrentTable(func(c *Client) error {
-		m, err := c.Books().finalizePeriod(ctx, p)
+		m, err := c.Books().chooseMoment(ctx, p, !a.OfBank())
 		if err != nil {
 			return err
 		}
@@ -182,7 +199,7 @@ func (b Books) statementStart(ctx context.Context, a Account, o *HistoryOptions)
 			return at, err
 		}
 	}
-	at.Moment, err = b.finalizePeriod(ctx, o.Effective)
+	at.Moment, err = b.chooseMoment(ctx, o.Effective, !a.OfBank())
 	at.Moment.Rows = nil // not needed, and it would lengthen the cursor
 	return at, err
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"maps"
+	"math/big"
 	"slices"
 	"unicode/utf8"
 
@@ -127,6 +128,15 @@ func (c *coder) ids(all ...*api.ID) {
 		default:
 			c.out = append(c.out, id[:]...)
 		}
+	}
+}
+
+// sum codes a number of any size as a decimal string.
+func (c *coder) sum(n *big.Int) {
+	if c.in == nil {
+		c.out = appendText(c.out, n.String())
+	} else if err := n.UnmarshalText(readSized(c.in)); err != nil {
+		c.in.Fail(err)
 	}
 }
 

@@ -2,6 +2,7 @@ package serverapi
 
 import (
 	"bytes"
+	"math/big"
 	"reflect"
 	"testing"
 
@@ -20,6 +21,8 @@ func setAll(v reflect.Value, next *int) {
 		v.SetBool(true)
 	case v.Kind() == reflect.String:
 		v.SetString(string(rune('A' + *next)))
+	case v.Type() == reflect.TypeFor[big.Int]():
+		v.Addr().Interface().(*big.Int).SetInt64(int64(-*next))
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
 			setAll(v.Field(i), next)

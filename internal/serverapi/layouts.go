@@ -2,8 +2,8 @@ package serverapi
 
 import "raftbank/api"
 
-// This file has the layout of each answer that can travel as Compact. Released clients rely on the
-// order of the fields.
+// This file has the layout of the answers that can travel as Compact, apart from statements. Released
+// clients rely on the order of the fields.
 
 // Encode returns the body of the reply.
 func (l *Lookup) Encode(e Encoding) []byte { return encodeAnswer(e, l, lookupLayout) }
@@ -24,6 +24,12 @@ func (a *Accounts) Encode(e Encoding) []byte { return encodeAnswer(e, a, account
 
 // UnmarshalBinary reads a page in either encoding.
 func (a *Accounts) UnmarshalBinary(body []byte) error { return decodeAnswer(body, a, accountsLayout) }
+
+// Encode returns the body of the reply.
+func (p *DatedPage) Encode(e Encoding) []byte { return encodeAnswer(e, p, datedPageLayout) }
+
+// UnmarshalBinary reads a page in either encoding.
+func (p *DatedPage) UnmarshalBinary(body []byte) error { return decodeAnswer(body, p, datedPageLayout) }
 
 func lookupLayout(c *coder, l *Lookup) {
 	freshnessLayout(c, &l.Freshness)
@@ -145,4 +151,21 @@ func accountLayout(c *coder, a *Account) {
 		&a.PendingIn, &a.PendingOut, &a.CreditLine, &a.MaxBalance)
 	c.flags(&a.Provisional)
 	c.metadata(&a.Metadata)
+}
+
+func datedPageLayout(c *coder, p *DatedPage) {
+	number(c, &p.Next)
+	pointer(c, &p.Later, (*coder).sum)
+	pointer(c, &p.Debits, (*coder).sum)
+	pointer(c, &p.Credits, (*coder).sum)
+	pointer(c, &p.Head, historyLayout)
+	nullableList(c, &p.Lines, datedLineLayout)
+}
+
+func datedLineLayout(c *coder, l *DatedLine) {
+	number(c, &l.Key.CommitNs)
+	number(c, &l.Key.Row)
+	number(c, &l.Key.Shard)
+	number(c, &l.Key.Day)
+	lineLayout(c, &l.Line)
 }

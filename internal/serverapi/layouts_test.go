@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"math"
+	"math/big"
 	"reflect"
 	"testing"
 
@@ -32,7 +33,7 @@ func filled(a compactAnswer) compactAnswer {
 
 // forEachAnswer runs a test with a full answer of each type.
 func forEachAnswer(t *testing.T, test func(*testing.T, compactAnswer)) {
-	for _, a := range []compactAnswer{new(Lookup), new(SearchPage), new(Accounts)} {
+	for _, a := range []compactAnswer{new(Lookup), new(SearchPage), new(Accounts), new(DatedPage)} {
 		t.Run(reflect.TypeOf(a).Elem().Name(), func(t *testing.T) { test(t, filled(a)) })
 	}
 }
@@ -59,8 +60,10 @@ func eachFlag(v reflect.Value, visit func(reflect.Value)) {
 	case reflect.Slice:
 		eachFlag(v.Index(0), visit)
 	case reflect.Struct:
-		for i := range v.NumField() {
-			eachFlag(v.Field(i), visit)
+		for field, value := range v.Fields() {
+			if field.IsExported() {
+				eachFlag(value, visit)
+			}
 		}
 	}
 }
@@ -87,6 +90,7 @@ func TestAnswerEncodingsAgree(t *testing.T) {
 		"empty hits":      &SearchPage{Hits: []SearchHit{}},
 		"nil accounts":    &Accounts{},
 		"metadata":        &Accounts{Accounts: []Account{{}, {Metadata: new(api.Metadata)}, {Metadata: &api.Metadata{}}, {Metadata: &api.Metadata{"\xfe": "\xff"}}}},
+		"extreme sums":    &DatedPage{Later: big.NewInt(-5), Debits: new(big.Int).Lsh(big.NewInt(1), 190)},
 		"zero hit":        &SearchPage{Hits: []SearchHit{{}, {Refusal: &Refusal{}}}},
 	} {
 		t.Run(name, func(t *testing.T) { requireDecodesAsJSON(t, a) })
@@ -106,6 +110,7 @@ func TestCompactAnswersKeepTheirLayout(t *testing.T) {
 	want := map[string]string{
 		"Lookup":     "5f0581e7b7030173",
 		"Accounts":   "4e67038357f7bb8f",
+		"DatedPage":  "438efce06aae126d",
 		"SearchPage": "b20fe9a7f172ff51",
 	}
 	forEachAnswer(t, func(t *testing.T, a compactAnswer) {
@@ -149,3 +154,5 @@ func FuzzLookup(f *testing.F) { fuzzAnswer(f, new(Lookup)) }
 func FuzzSearchPage(f *testing.F) { fuzzAnswer(f, new(SearchPage)) }
 
 func FuzzAccounts(f *testing.F) { fuzzAnswer(f, new(Accounts)) }
+
+func FuzzDatedPage(f *testing.F) { fuzzAnswer(f, new(DatedPage)) }

@@ -1,12 +1,15 @@
 package replica
 
 import (
+	"math"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // awaitFinal makes a leader wait until the time atNs is final. The returned string is "waiting" at
@@ -62,6 +65,32 @@ func TestPreparedVoteKeepsAMomentOpen(t *testing.T) {
 	reply := b.onlyReply(1 << 20)
 	require.Equal(t, wire.StatusNotLeader, reply.Status)
 	require.Equal(t, "waiting", *end)
+}
+
+func TestDatedPageWaitsForItsMoment(t *testing.T) {
+	b := newBank(t)
+	b.timing.InquireTicks, b.timing.PoisonTicks = 100, 200
+	b.boot()
+	rec := transfer{id: 1, from: 3, to: 1003, amount: 4}.record()
+	b.prepare(1, rec)
+	vote := b.prepare(2, rec)
+	atNs := max(b.replicas[b.leader(1)].state.BookNs(), b.replicas[b.leader(2)].state.BookNs())
+	span := ledger.Span{To: math.MaxUint16 - 1, KnownNs: atNs}
+	args := query.DatedArgs{Query: query.Encode(serverapi.ReportQuery{Span: span}), Account: 3, At: query.At(atNs)}
+
+	// The page waits while the transfer is prepared.
+	n := b.call(b.leader(1), query.Dated.With(args).Message(wire.Header{}, true))
+	b.tick(2)
+	require.Empty(t, b.replies[n])
+
+	// It has the transfer once that is posted.
+	b.finish(1, vote.Blocks...)
+	b.tick(2)
+	runPools(b.replicas[b.leader(1)], scanPool)
+	b.tick(1)
+	var page serverapi.DatedPage
+	require.NoError(t, page.UnmarshalBinary(b.onlyReply(n).Body))
+	require.Equal(t, "4", page.Debits.String())
 }
 
 func TestRetriedBatchGetsEachCommitTime(t *testing.T) {

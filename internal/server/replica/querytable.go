@@ -37,7 +37,7 @@ var queryTable = byKind(
 	serves(query.Chart, chartCost, awaitTime, view.Prefetching(view.WantFoundingRow, (*view.View).ChartCopy)),
 	serves(query.TrialBalance, reportCost, noWait, (*view.View).TrialBalance),
 	serves(query.Journal, reportCost, noWait, (*view.View).Journal),
-	serves(query.Dated, datedCost, noWait, (*view.View).Dated),
+	serves(query.Dated, datedCost, awaitDated, (*view.View).Dated),
 	serves(query.Group, reportCost, noWait, (*view.View).Group),
 	serves(query.Overdrawn, overdrawnCost, noWait, (*view.View).Overdrawn),
 	serves(query.CustomerSums, fixedCost, noWait, (*view.View).CustomerSums),

@@ -57,6 +57,8 @@ func awaitTime(q *pendingQuery, a query.AtTime) {
 	awaitPastAccounts(q, query.PastAccountsArgs{At: a.At})
 }
 
+func awaitDated(q *pendingQuery, a query.DatedArgs) { awaitTime(q, query.AtTime{At: a.At}) }
+
 func awaitPastAccounts(q *pendingQuery, a query.PastAccountsArgs) {
 	atNs, err := a.At.Ns()
 	if err != nil || a.Cursor != "" {

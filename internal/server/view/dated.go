@@ -33,12 +33,12 @@ func (v *View) Dated(m query.DatedArgs) (*Scan, error) {
 		at.Row = q.Row
 	}
 	if q.Limit == 0 {
-		return v.datedBalance(at, &q.Span, head), nil
+		return v.datedBalance(at, &q.Span, head, m.Encoding), nil
 	}
 	cache := cmp.Or(v.Statements, new(StatementCache))
 	id := statementOf(&at, &q.Span, v.State.Version())
 	r := &datedReader{at: at, query: q, head: head, budget: v.budget(), cached: cache.use(id, q.Below)}
-	scan := scanOnly(r.page)
+	scan := scanOnly(func(a *ledger.Archive) (encoded, error) { return r.page(a, m.Encoding) })
 	return &Scan{Run: scan.Run, Answer: func(v *View) (any, error) {
 		if r.worthCaching() {
 			cache.add(cachedRun{r.read, id, q.Below})
@@ -68,7 +68,7 @@ func (r *datedReader) worthCaching() bool {
 	return !whole || len(r.read.keys) >= r.query.Limit
 }
 
-func (r *datedReader) page(a *ledger.Archive) (*serverapi.DatedPage, error) {
+func (r *datedReader) page(a *ledger.Archive, e serverapi.Encoding) (encoded, error) {
 	page := &serverapi.DatedPage{Head: r.head, Later: new(big.Int), Debits: new(big.Int), Credits: new(big.Int)}
 	var candidates [][]serverapi.LineKey
 	for r.at.Row > 0 {
@@ -95,7 +95,7 @@ func (r *datedReader) page(a *ledger.Archive) (*serverapi.DatedPage, error) {
 		}
 		page.Lines = append(page.Lines, serverapi.DatedLine{Key: key, Line: line})
 	}
-	return page, nil
+	return page.Encode(e), nil
 }
 
 // nextRun returns the run that starts at r.at.Row. It returns nil if that run is not cached and

@@ -16,7 +16,7 @@ type datedStretch struct {
 
 // datedBalance returns a scan for a DatedPage without lines, which is all that a balance by
 // effective date needs.
-func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *serverapi.History) *Scan {
+func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *serverapi.History, e serverapi.Encoding) *Scan {
 	b := &balanceScan{
 		at:      at,
 		span:    span,
@@ -24,7 +24,7 @@ func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *serverapi
 		budget:  v.budget(),
 		cached:  snapshotSums[datedStretch](v, fmt.Sprintf("dated %d %d", at.Account, at.Currency)),
 	}
-	return b.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*serverapi.DatedPage, error) { return b.page(a, head) }))
+	return b.cached.savedAfter(scanOnly(func(a *ledger.Archive) (encoded, error) { return b.page(a, head, e) }))
 }
 
 // balanceScan follows an account's chain back to sinceNs. Older rows cannot affect the span.
@@ -36,7 +36,7 @@ type balanceScan struct {
 	cached        *sumSnapshot[datedStretch]
 }
 
-func (b *balanceScan) page(a *ledger.Archive, head *serverapi.History) (*serverapi.DatedPage, error) {
+func (b *balanceScan) page(a *ledger.Archive, head *serverapi.History, e serverapi.Encoding) (encoded, error) {
 	var during, later [2]ledger.Sum
 	for b.at.Row > 0 && b.spent < b.budget {
 		s, err := b.next(a)
@@ -51,9 +51,10 @@ func (b *balanceScan) page(a *ledger.Archive, head *serverapi.History) (*servera
 			}
 		}
 	}
-	return &serverapi.DatedPage{
+	page := serverapi.DatedPage{
 		Head: head, Later: new(big.Int).Sub(later[1].Big(), later[0].Big()), Debits: during[0].Big(), Credits: during[1].Big(), Next: b.at.Row,
-	}, nil
+	}
+	return page.Encode(e), nil
 }
 
 // next returns the stretch that begins at the cursor, and moves the cursor past it. If it has to

@@ -151,5 +151,8 @@ type (
 		Query    JSON[serverapi.ReportQuery] `in:"Text"`
 		Account  shard.Account
 		Currency shard.Currency // of a company account
+		// Servers of 0.10.0 ignore the following arguments. The leader waits briefly for At to be final.
+		At       Time               `in:"Cursor"`
+		Encoding serverapi.Encoding `in:"Names"`
 	}
 )

@@ -74,7 +74,7 @@ func TestEveryKindKeepsItsRequest(t *testing.T) {
 		pin(t, Chart, AtTime{At(12)}, m{Kind: 70, Text: "12"}),
 		pin(t, TrialBalance, ReportArgs{"{}"}, m{Kind: 71, Text: "{}"}),
 		pin(t, Journal, ReportArgs{"{}"}, m{Kind: 72, Text: "{}"}),
-		pin(t, Dated, DatedArgs{"{}", 7, 3}, m{Kind: 73, Text: "{}", Account: 7, Currency: 3}),
+		pin(t, Dated, DatedArgs{"{}", 7, 3, At(12), "n"}, m{Kind: 73, Text: "{}", Account: 7, Currency: 3, Cursor: "12", Names: names}),
 		pin(t, Group, ReportArgs{"{}"}, m{Kind: 74, Text: "{}"}),
 		pin(t, Overdrawn, ReportArgs{"{}"}, m{Kind: 75, Text: "{}"}),
 		pin(t, CustomerSums, struct{}{}, m{Kind: 76}),
