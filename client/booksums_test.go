@@ -119,6 +119,7 @@ func (k *sumsCheck) compare(stage string, accounts []Account) {
 		require.Equal(k.t, k.past(plain, some, q.KnownNs), k.past(&k.cached, some, q.KnownNs), "%s: %+v", stage, q)
 		for _, a := range some {
 			require.Equal(k.t, scannedBalance(s, a, &q.Span), k.dated(a, q), "%s: %+v", stage, q)
+			require.Equal(k.t, k.period(plain, a, q.KnownNs), k.period(&k.cached, a, q.KnownNs), "%s: %+v", stage, q)
 		}
 		if q.Patterns == nil {
 			k.compareUsersOfDefaultSums(stage, q)
@@ -256,4 +257,20 @@ func (k *sumsCheck) past(v *view.View, accounts []shard.Account, atNs int64) str
 		}
 		m.Cursor = page.Next
 	}
+}
+
+// period returns the newest lines before a time, or nil if the shard does not have the account.
+func (k *sumsCheck) period(v *view.View, a shard.Account, toNs int64) (lines []HistoryLine) {
+	const wanted = 3
+	m := wire.QueryRequest{Kind: query.Period.Number, Account: a, Currency: shard.CurrencyOf(Currency("EUR")), Text: string(query.Between(0, toNs))}
+	if _, has := v.State.Share(a, m.Currency); !has {
+		return nil
+	}
+	for more := true; more; more = m.Cursor != "" && len(lines) < wanted {
+		m.Limit = uint32(wanted - len(lines))
+		page := scanPage[serverapi.Period](k.t, v, m)
+		lines = append(lines, page.Lines...)
+		m.Cursor = page.Next
+	}
+	return lines
 }

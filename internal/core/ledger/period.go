@@ -23,6 +23,8 @@ type Period struct {
 	FromNs, ToNs int64
 	Lines        int // the most lines of a page, at least 1
 	Budget       int // bounds the rows that a page reads, as in Archive.Rewind
+	// Cache has the account's stretches at index 0. It may be nil.
+	Cache StretchCache
 }
 
 // lineKey orders the lines of a statement.
@@ -30,6 +32,9 @@ type lineKey struct {
 	dateNs   int64
 	position uint64
 }
+
+// afterAll returns a key that is above those of all lines.
+func afterAll() lineKey { return lineKey{math.MaxInt64, math.MaxUint64} }
 
 func (k lineKey) before(other lineKey) bool {
 	return k.dateNs < other.dateNs || k.dateNs == other.dateNs && k.position < other.position
@@ -73,7 +78,7 @@ func (s *State) PeriodCursor(a shard.Account, currency shard.Currency, text stri
 	now := s.accounts.At(slot)
 	c := &PeriodCursor{
 		chain:  Cursor{Account: a, Currency: now.Currency, Row: now.LastRow, Sums: now.Sums},
-		passed: lineKey{math.MaxInt64, math.MaxUint64},
+		passed: afterAll(),
 	}
 	if sealed, ok := strings.CutPrefix(text, periodPrefix); ok {
 		if err := c.parse(sealed); err != nil {
@@ -186,7 +191,12 @@ func (p *periodReader) cursor() *PeriodCursor {
 // Period reads a page of an account's statement, from a cursor on. A page can be short or empty and
 // still have a Next. Errors: ErrCursor, ErrStatement.
 func (a *Archive) Period(from *PeriodCursor, q Period) (page PeriodPage, err error) {
-	p := &periodReader{archive: a, at: *from, unread: lineKey{math.MaxInt64, math.MaxUint64}}
+	p := &periodReader{archive: a, at: *from, unread: afterAll()}
+	if len(from.waiting) == 0 && from.passed == afterAll() {
+		if err := p.skipLater(&q); err != nil {
+			return page, err
+		}
+	}
 	for _, at := range from.waiting {
 		if _, err := p.read(at); err != nil {
 			return page, err
@@ -219,6 +229,39 @@ func (a *Archive) Period(from *PeriodCursor, q Period) (page PeriodPage, err err
 		page.Closing = Account{Sums: p.at.closing}.Balance()
 	}
 	return page, nil
+}
+
+// skipLater undoes the newest rows of the chain until it meets one that is dated before the end of
+// the period, or the budget is used up. They are not lines, so they need no sorting, and it can
+// skip cached stretches of them. No row may be waiting or have been passed.
+func (p *periodReader) skipLater(q *Period) error {
+	c := rewinder{Cursor: &p.at.chain, cache: q.Cache, budget: q.Budget}
+	c.restart()
+	var l link
+	for c.Row > 0 && p.spent < q.Budget {
+		skipped, err := c.skip(q.ToNs - 1)
+		if err != nil {
+			return err
+		}
+		if skipped {
+			p.spent++
+			continue
+		}
+		err = p.archive.readLink(c.Account, c.Row, &l)
+		if err != nil || l.row.DateNs() < q.ToNs {
+			return err
+		}
+		cost := readCost(p.last, c.Row)
+		p.spent += cost
+		p.last = c.Row
+		c.Row = l.before
+		if err := p.archive.undo(c.Cursor, &l); err != nil {
+			return err
+		}
+		c.undone(&l.row, cost)
+	}
+	c.cut()
+	return nil
 }
 
 // readOn reads the next row of the chain, or ends the page if the budget is used up. A page without

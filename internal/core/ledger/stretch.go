@@ -6,7 +6,8 @@ import (
 )
 
 // This file caches the net effect of consecutive rows of one account, called a stretch. A query for
-// a past balance of a busy account can then skip the rows that an earlier query has already undone.
+// a past balance or a past period of a busy account can then skip the rows that an earlier query has
+// already undone.
 
 // StretchCosts returns the bounds on the read cost (see readCost) of one stretch, for scans with
 // the given budget. A stretch that costs less than least is not worth caching. A stretch ends once

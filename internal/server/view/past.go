@@ -169,8 +169,11 @@ func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
 	account, _ := v.State.Timeline(m.Account, m.Currency)
 	out := &serverapi.Period{History: *head, Provisional: from.Provisional}
 	p := v.newStatementPage(account, &out.History, func() []byte { return out.Encode(m.Encoding) })
-	return p.scan(func(a *ledger.Archive) error {
-		page, err := a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m.Limit), Budget: v.budget()})
+	now, _ := v.State.Share(m.Account, m.Currency)
+	cached := snapshotStretches(v, ledger.Rewind{{Account: m.Account, Currency: now.Currency}})
+	period := ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m.Limit), Budget: v.budget(), Cache: cached}
+	return cached[0].savedAfter(p.scan(func(a *ledger.Archive) error {
+		page, err := a.Period(from, period)
 		if err != nil {
 			return err
 		}
@@ -185,5 +188,5 @@ func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
 			out.OpeningBalance = page.Opening.String()
 		}
 		return nil
-	}), nil
+	})), nil
 }

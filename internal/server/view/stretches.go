@@ -6,10 +6,10 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// stretchCache is the ledger.StretchCache of one scan for past balances. Such a scan rewinds
-// accounts: it starts from their current balances and undoes their rows, newest first. A stretch is
-// the sum of consecutive rows of one account, and lets a later scan skip those rows. Element i
-// holds the cached stretches of the scan's account i.
+// stretchCache is the ledger.StretchCache of one scan for past balances or a period. Such a scan
+// rewinds accounts: it starts from their current balances and undoes their rows, newest first. A
+// stretch is the sum of consecutive rows of one account, and lets a later scan skip those rows.
+// Element i holds the cached stretches of the scan's account i.
 type stretchCache []*sumSnapshot[ledger.Stretch]
 
 func snapshotStretches(v *View, accounts ledger.Rewind) stretchCache {

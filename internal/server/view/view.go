@@ -38,7 +38,7 @@ type View struct {
 	AgeMs func(ledger.TransferID) int64
 	// ScanBudget bounds the rows that one Scan reads. 0 selects the default.
 	ScanBudget int
-	// Sums caches the sums for past balances. If it is nil, their scans read every row.
+	// Sums caches the sums for past balances and periods. If it is nil, their scans read every row.
 	Sums *SumCache
 	// SumStore keeps the sums for trial balances. If it is nil, their scans read every row.
 	SumStore SumStore
