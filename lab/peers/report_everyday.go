@@ -39,6 +39,9 @@ var everydayReads = []everydayRead{
 	// These are today's totals, so they find nothing in a bank that was aged on an earlier day.
 	{"Daily totals of a shop", (*sample).shop, []string{"/v1/totals?owner=OWNER"}},
 	{"A shop's statement, default page", (*sample).shop, []string{"/v1/accounts/ACCOUNT/entries"}},
+	{"A customer's statement of a period", (*sample).customer, []string{"/v1/accounts/ACCOUNT/entries?from=2020-01-01T00:00:00Z"}},
+	{"The same by effective date", (*sample).customer, []string{"/v1/accounts/ACCOUNT/entries?effective_from=2020-01-01"}},
+	{"A balance by effective date", (*sample).customer, []string{"/v1/accounts/ACCOUNT/balance"}},
 	{"Home screen, of three requests", (*sample).customer, []string{ownerAccountsPath, holdsPath, ownerPaymentsPath}},
 }
 
