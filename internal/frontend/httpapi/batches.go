@@ -24,7 +24,8 @@ const (
 	maxLines         = 10_000
 	maxBatchBytes    = 16 << 20 // maxLines transfers with several parts and the longest text
 	batchReadTimeout = time.Minute
-	maxLinesNamed    = 10 // the most invalid lines that an error lists
+	maxLinesNamed    = 10  // the most invalid lines that an error lists
+	resultBytes      = 192 // by which a usual result is longer than its transfer
 	linesContentType = "application/x-ndjson"
 )
 
@@ -108,6 +109,7 @@ type batch struct {
 	form      *batchForm
 	orders    []bank.Order
 	positions []int // the positions of the orders in the request's body
+	textBytes int   // the size of the orders in the body
 	ordered   *bool // the body's field; nil: it has none
 }
 
@@ -129,7 +131,8 @@ func (b *batch) run(ctx context.Context, pay batchPayer) (*bytes.Buffer, error) 
 	if err != nil {
 		return nil, err
 	}
-	out, before := bytes.NewBuffer(make([]byte, 0, 256*len(b.orders))), b.form.open
+	out := bytes.NewBuffer(make([]byte, 0, b.textBytes+resultBytes*len(b.orders)))
+	before := b.form.open
 	var line transferAnswer
 	logged := logEntry(ctx)
 	logged.ID, logged.Items = b.orders[0].ID.Key, len(b.orders)
@@ -140,7 +143,7 @@ func (b *batch) run(ctx context.Context, pay batchPayer) (*bytes.Buffer, error) 
 		}
 		countInBatch(logged, line.Problem)
 		out.WriteString(before)
-		if err := appendJSON(out, &line); err != nil {
+		if err := line.appendTo(out); err != nil {
 			return nil, err
 		}
 		before = b.form.separator
@@ -167,6 +170,7 @@ func readBatch(who bank.Caller, text []byte) (*batch, error) {
 			return len(wrong) < maxLinesNamed
 		}
 		used[o.ID.Key] = position
+		b.textBytes += min(len(item), smallTextBytes) // the rest may be white space
 		b.orders, b.positions = append(b.orders, o), append(b.positions, position)
 		return true
 	})
@@ -189,7 +193,7 @@ func readLine(who bank.Caller, text []byte) (o bank.Order, err error) {
 	if len(text) > maxBodyBytes {
 		return o, fmt.Errorf("the transfer has %d bytes; the limit is %d", len(text), maxBodyBytes)
 	}
-	var l line
+	l := line{Parts: make([]bank.Part, 0, 2)} // a payment and its fee
 	if err := decode(text, &l); err != nil {
 		return o, err
 	}

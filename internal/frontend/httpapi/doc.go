@@ -29,5 +29,6 @@
 //
 //   - Authorizing an HTTP request: admit in access.go.
 //   - Exporting a list over HTTP: serveExport in export.go.
+//   - Writing the results of a batch: appendTo in batchanswer.go.
 //   - Converting an error to an HTTP response: problemOf in problem.go.
 package httpapi
