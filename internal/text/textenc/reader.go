@@ -112,10 +112,12 @@ func (c *checker) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err er
 }
 
 func (c *checker) count(text []byte) {
-	for _, b := range text {
-		if b == '\r' || b == '\n' && !c.afterCR {
-			c.endings++
-		}
-		c.afterCR = b == '\r'
+	if len(text) == 0 {
+		return
 	}
+	c.endings += bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) - bytes.Count(text, []byte("\r\n"))
+	if c.afterCR && text[0] == '\n' {
+		c.endings--
+	}
+	c.afterCR = text[len(text)-1] == '\r'
 }
