@@ -85,6 +85,23 @@ func summary(parts []Part, total []client.Money) (text string) {
 	return text + fmt.Sprint(total)
 }
 
+func TestTheTotalOfAnAnswerHasTheCurrencyOfEachPart(t *testing.T) {
+	m := newMarket(t, client.Options{})
+	_, err := m.client.OpenAccount(t.Context(), client.Opening{Name: "ann:usd", Currency: "USD"})
+	require.NoError(t, err)
+	for name, c := range map[string]struct {
+		parts []string
+		want  string
+	}{
+		"payer-pays-the-fee":    {[]string{"ann:eur bob:eur 100", "ann:eur @fees 2"}, "[{EUR 102}]"},
+		"payee-pays-the-fee":    {[]string{"ann:eur bob:eur 100", "bob:eur @fees 2"}, "[{EUR 100}]"},
+		"company-pays-in-both":  {[]string{"@world ann:eur 100", "@world ann:usd 7"}, "[{EUR 100} {USD 7}]"},
+		"fee-in-other-currency": {[]string{"@world ann:usd 7", "ann:eur @fees 2"}, "[{EUR 2} {USD 7}]"},
+	} {
+		require.Equal(t, c.want, fmt.Sprint(m.pay(operator, name, c.parts...).Total), name)
+	}
+}
+
 func TestOwnerSeesOnlyItsParts(t *testing.T) {
 	m := newMarket(t, client.Options{})
 	key := m.pay(operator, "order", "ann:eur bob:eur 6000", "ann:eur carl:eur 3000", "bob:eur @fees 100").Key

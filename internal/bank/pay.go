@@ -225,11 +225,18 @@ func (b *Bank) totalOf(ctx context.Context, t *client.Transfer) []client.Money {
 	var room [client.MaxParts]client.Part
 	parts := appendParts(room[:0], t)
 	for i := range parts {
-		if p := &parts[i]; p.Currency == "" && i > 0 {
-			var err error
-			if p.Currency, err = b.client.CurrencyOf(ctx, p.From, p.To); err != nil {
-				return nil // the outcome must be reported all the same
-			}
+		p := &parts[i]
+		if p.Currency != "" || i == 0 {
+			continue
+		}
+		// A fee is usually paid by an account of the first part, and so has that part's currency.
+		if t.Currency != "" && !p.From.OfBank() && (p.From == t.From || p.From == t.To) {
+			p.Currency = t.Currency
+			continue
+		}
+		var err error
+		if p.Currency, err = b.client.CurrencyOf(ctx, p.From, p.To); err != nil {
+			return nil // the outcome must be reported all the same
 		}
 	}
 	return client.TotalOf(parts)
