@@ -67,7 +67,10 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 				continue
 			}
 			op = SkimOperation(op[:0], row, &head)
-			b = Booked{Row: next, CommitNs: head.DateNs, Parts: op.Parts(), Founding: kind == RowGenesis}
+			b.Row = next
+			b.CommitNs = head.DateNs
+			b.Parts = op.Parts()
+			b.Founding = kind == RowGenesis
 			b.Untimed = flags&rowDated == 0 && (kind == RowCommit || head.Reason == ReasonRestored)
 			b.local = kind == RowIntra && head.Reason != ReasonRestored && a.afterLastSplit(next)
 			if merge && b.local && flags&rowDated == 0 && isFoundingTransfer(row) {

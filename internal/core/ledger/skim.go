@@ -23,11 +23,12 @@ type RowHead struct {
 // and fills in head. Unlike Row.Decode it checks nothing, so the rows must come from a History.
 func SkimOperation(op Operation, rows []byte, head *RowHead) Operation {
 	le, first := binary.LittleEndian, (*[RowSize]byte)(rows)
-	*head = RowHead{
-		Kind: RowKind(first[96]), State: TransferState(first[97]), Reason: Reason(first[98]),
-		DateNs: int64(le.Uint64(first[80:])), Prev: le.Uint64(first[116:]) & prevMask,
-		ActorLink: ActorLink(le.Uint16(first[122:])),
-	}
+	head.Kind = RowKind(first[96])
+	head.State = TransferState(first[97])
+	head.Reason = Reason(first[98])
+	head.DateNs = int64(le.Uint64(first[80:]))
+	head.Prev = le.Uint64(first[116:]) & prevMask
+	head.ActorLink = ActorLink(le.Uint16(first[122:]))
 	for {
 		op = append(op, Record(rows))
 		if rows[99]&rowDated != 0 {
