@@ -48,6 +48,7 @@ func TestAnIndexFromBeforeDeclinesIsRebuilt(t *testing.T) {
 	row := b.refuse(ledger.RowIntra, "", leg{mia, books, 1})
 	b.catchUp()
 	b.index.change(func() { // as release 0.5.0 stores it
+		b.index.open.postQueued()
 		b.index.open.lists[declinedTransferList] = run{}
 		b.index.db.header[0] = 7
 	})

@@ -30,7 +30,8 @@
 // series (a range of account numbers; see shard.Account.Series). A 16-bit tag in each posting
 // distinguishes the terms of a list.
 //
-// New postings are appended to their list in a segment in memory, already in their stored form.
+// New postings wait in a queue until it is full or a search reads the segment (queue.go). They are
+// then appended to their list in the segment's memory, already in their stored form.
 // Consecutive postings of one list form a run (run.go), which becomes one value in the database. A
 // full segment is written with about one key per list, so a posting costs 1 to 5 bytes and no key
 // of its own. A frequent word gets its own key, so that it does not slow down the rare words of its

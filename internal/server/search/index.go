@@ -176,7 +176,11 @@ func (x *Index) seal() bool {
 	if x.sealed != nil {
 		return false
 	}
+	x.open.postQueued() // the writer reads the segment without the lock
 	x.sealed, x.open = x.open, newSegment(x.open.end)
+	// The new segment reuses the memory of the empty queue.
+	x.open.queued, x.sealed.queued = x.sealed.queued, nil
+	x.open.sorted, x.sealed.sorted = x.sealed.sorted, nil
 	select {
 	case x.wake <- struct{}{}:
 	default:

@@ -157,6 +157,7 @@ func TestEachWordIsPostedOnce(t *testing.T) {
 	b.pay("", leg{mia, noah, 1})
 	b.catchUp()
 	postings := func() (n int) {
+		b.index.open.postQueued()
 		for list, r := range b.index.open.lists {
 			for range r.postings(listID(list).tagged()) {
 				n++

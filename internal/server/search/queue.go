@@ -1,18 +1,30 @@
 package search
 
-import "runtime"
+import (
+	"runtime"
+	"slices"
+)
 
 // A segment has thousands of lists and tally logs, and consecutive additions go to unrelated ones.
 // Each addition would wait for two CPU cache misses: one for the slice header, and one for the end
 // of its data. So additions are queued, and a short loop first reads those addresses, which lets
-// the processor fetch many at once.
+// the processor fetch many at once. Postings are also sorted by list, so that several share a
+// fetch.
 
-// queueLength is small enough for everything that was fetched to stay in the processor's cache.
-const queueLength = 128
+const (
+	// queueLength is how many tallies or lists are fetched at once. It is small enough for them to
+	// stay in the processor's cache.
+	queueLength = 128
+	// maxQueuedPostings is about 8 for each list that payments use. The queue and its sorted copy
+	// take about 1 MiB, and emptying it takes about 2 ms.
+	maxQueuedPostings = 64 << 10
+	// queuedPostingBytes is what a queued posting adds to the size of a segment: its usual length.
+	queuedPostingBytes = 3
+)
 
 type queuedPosting struct {
-	term term
-	row  uint64
+	term   term
+	offset uint32 // of the row, from the start of the span
 }
 
 type keyedTally struct {
@@ -20,24 +32,49 @@ type keyedTally struct {
 	sum tally
 }
 
-// queue is like post, but the posting may not be visible until the next flush.
+// queue records that a row has a term. Rows must be queued in ascending order.
 func (s *segment) queue(t term, row uint64) {
-	s.queued = append(s.queued, queuedPosting{t, row})
-	if len(s.queued) == queueLength {
-		s.postQueued()
-	}
+	s.queued = append(s.queued, queuedPosting{t, uint32(row % spanRows)})
 }
 
+// postQueued moves the queued postings to their lists. Without any, it does not change the segment.
 func (s *segment) postQueued() {
-	var fetched byte
-	for _, p := range s.queued {
-		fetched += lastByte(s.lists[p.term.list()].data)
+	if len(s.queued) == 0 {
+		return
 	}
-	runtime.KeepAlive(fetched)
+	// This is a counting sort. After it, the postings of a list are in s.sorted from bounds[list] to
+	// bounds[list+1], in the order of their rows.
+	var bounds [listCount + 2]uint32
 	for _, p := range s.queued {
-		s.post(p.term, p.row)
+		bounds[p.term.list()+2]++
+	}
+	for list := range listCount {
+		bounds[list+2] += bounds[list+1]
+	}
+	sorted := slices.Grow(s.sorted[:0], cap(s.queued))[:len(s.queued)]
+	clear(sorted) // the processor fetches the memory much faster in this order than in the next loop
+	for _, p := range s.queued {
+		next := &bounds[p.term.list()+1]
+		sorted[*next] = p
+		*next++
+	}
+	for first := listID(0); first < listCount; first += queueLength {
+		end := min(first+queueLength, listCount)
+		var fetched byte
+		for list := first; list < end; list++ {
+			if bounds[list] < bounds[list+1] {
+				fetched += lastByte(s.lists[list].data)
+			}
+		}
+		runtime.KeepAlive(fetched)
+		for list := first; list < end; list++ {
+			if bounds[list] < bounds[list+1] {
+				s.post(list, sorted[bounds[list]:bounds[list+1]])
+			}
+		}
 	}
 	s.queued = s.queued[:0]
+	s.sorted = sorted
 }
 
 // queue is like add, but the tally may not be visible until the segment's next flush.
@@ -60,9 +97,16 @@ func (t *tallies) addQueued() {
 	t.queued = t.queued[:0]
 }
 
-// flush makes all additions visible to queries.
+// flush makes all tallies visible to queries, and bounds the queue of postings. A search empties
+// that queue itself.
 func (s *segment) flush() {
-	s.postQueued()
+	if len(s.queued) >= maxQueuedPostings {
+		s.postQueued()
+	}
+	// A busy queue grows to its full size in one step, with room for the chunk that fills it.
+	if len(s.queued) >= chunkRows {
+		s.queued = slices.Grow(s.queued, maxQueuedPostings+4*chunkRows-len(s.queued))
+	}
 	s.totals.addQueued()
 	s.totals.flushBank()
 }

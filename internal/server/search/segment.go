@@ -14,9 +14,9 @@ const (
 	firstBytes = 64
 )
 
-// segment holds the index data for a range of rows within one span. Its slices are only appended
-// to, so a query that has copied a slice header under the index's lock can read the bytes without
-// the lock.
+// segment holds the index data for a range of rows within one span. Except for its queues, its
+// slices are only appended to, so a query that has copied a slice header under the index's lock can
+// read the bytes without the lock.
 type segment struct {
 	first     uint64           // its first row
 	end       progress         // how far the index reaches with this segment
@@ -26,6 +26,7 @@ type segment struct {
 	markedEnd uint64           // the row after those that the last posting in paymentList covers
 	lastActor actorMark
 	queued    []queuedPosting // not yet in lists
+	sorted    []queuedPosting // memory for postQueued
 	late      []lateCommit
 	totals    tallies
 	erased    []uint64  // first rows of payments whose text was erased; may be in earlier segments
@@ -38,18 +39,20 @@ func newSegment(from progress) *segment {
 
 // bytes estimates the segment's memory.
 func (s *segment) bytes() int {
-	return (s.listBytes + s.totals.bytes + 8*(len(s.erased)+len(s.late))) * memoryPerByte
+	return (s.listBytes + queuedPostingBytes*len(s.queued) + s.totals.bytes + 8*(len(s.erased)+len(s.late))) * memoryPerByte
 }
 
-// post records that a row has a term. Rows must be posted in ascending order.
-func (s *segment) post(t term, row uint64) {
-	r, offset := &s.lists[t.list()], uint32(row%spanRows)
-	if r.data == nil || len(r.data) >= runBytes && offset/runRows > r.last/runRows {
-		s.beginRun(t.list(), offset)
+// post appends postings to a list.
+func (s *segment) post(list listID, postings []queuedPosting) {
+	r := &s.lists[list]
+	for _, p := range postings {
+		if r.data == nil || len(r.data) >= runBytes && p.offset/runRows > r.last/runRows {
+			s.beginRun(list, p.offset)
+		}
+		before := len(r.data)
+		r.add(p.offset, p.term.tag(), list.tagged())
+		s.listBytes += len(r.data) - before
 	}
-	before := len(r.data)
-	r.add(offset, t.tag(), t.list().tagged())
-	s.listBytes += len(r.data) - before
 }
 
 // beginRun gives a list its first run, or the next one, for a posting at an offset.
@@ -66,8 +69,10 @@ func (s *segment) beginRun(list listID, offset uint32) {
 	r.data = make([]byte, 0, size+size/8)
 }
 
-// runs returns the runs of a list, oldest first.
+// runs returns the runs of a list, oldest first. Unless the segment is sealed, the caller must hold
+// the index's lock.
 func (s *segment) runs(list listID) iter.Seq[run] {
+	s.postQueued()
 	return func(yield func(run) bool) {
 		if s.lists[list].data == nil {
 			return

@@ -16,7 +16,7 @@ import (
 func indexedUnder(text, query string) bool {
 	recent := newSegment(progress{})
 	for _, hash := range appendIndexed(nil, []byte(text)) {
-		recent.post(wordTerm(hash), 0)
+		recent.queue(wordTerm(hash), 0)
 	}
 	l := lookup{&snapshot{rows: 1}, []*segment{recent}, time.Now().Add(time.Hour)}
 	return l.candidates(newMatcher(&serverapi.SearchQuery{Text: query}, nil)).seek(1, 0) == 1
