@@ -48,9 +48,8 @@ func TestSupportDesk(t *testing.T) {
 	for _, path := range []string{"events/page", "accounts/ana:eur/entries", "transfers?reference=sorry"} {
 		shows(token, path, `"uuid":"`+id+`"`)
 	}
-	for _, path := range []string{"accounts/ana:eur/entries?format=csv", "transfers?reference=sorry&format=csv"} {
-		shows(token, path, ","+id+"\n")
-	}
+	shows(token, "accounts/ana:eur/entries?format=csv", ","+id+"\n")
+	shows(token, "transfers?reference=sorry&format=csv", ","+id+",kim:eur,ana:eur,20.00,EUR\n")
 
 	send(token, "PUT", "transfers/over-budget", goodwill)
 	b.want(0, "transfer @world kim:eur 20 --token-file "+b.tokenFile)
