@@ -106,9 +106,10 @@ func TestRefusalsAreTrueAndComplete(t *testing.T) {
 }
 
 func TestExportWithUUIDsIsStillAPaymentFile(t *testing.T) {
-	const export = "time,id,key,status,from,to,amount,currency,reference,actor_by,actor_via,uuid\n" +
-		",a,K,committed,shop:eur,ana:eur,1.00,EUR,,,,3f2b8c1e-5d4a-4e6f-9a7b-0c1d2e3f4a5b\n" +
-		",b,L,committed,shop:eur,ana:eur,1.00,EUR,,,,\n"
+	const export = "time,id,key,status,from,to,amount,currency,reference,actor_by,actor_via,uuid," +
+		"summary_from,summary_to,summary_amount,summary_currency\n" +
+		",a,K,committed,shop:eur,ana:eur,1.00,EUR,,,,3f2b8c1e-5d4a-4e6f-9a7b-0c1d2e3f4a5b,shop:eur,ana:eur,1.00,EUR\n" +
+		",b,L,committed,shop:eur,ana:eur,1.00,EUR,,,,,shop:eur,ana:eur,1.00,EUR\n"
 	o := newOffice(t)
 	for _, flags := range []string{"", "--strict --columns ignore=time,ignore=key,ignore=status"} {
 		o.want("file-transfer --dry-run "+flags, "found.csv", export, exit.OK, `id "id" (B)`, "total: 2.00 EUR", "!warning")

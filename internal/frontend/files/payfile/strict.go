@@ -11,8 +11,9 @@ import (
 var (
 	// actorHeaders are the columns of raftbank's exports that say who made an entry. They can hold any word.
 	actorHeaders = setOf("actor_by actor_via")
-	// lastExportHeaders follow actorHeaders in an export. Anywhere else, uuid is the id of a line.
-	lastExportHeaders = setOf("available uuid")
+	// lastExportHeaders follow actorHeaders in an export. Anywhere else, uuid is the id of a line,
+	// and summary_amount can be its amount.
+	lastExportHeaders = setOf("available uuid summary_from summary_to summary_amount summary_currency")
 	// accountListHeaders are the columns of "account list" that an import does not need.
 	accountListHeaders = setOf("account available held metadata")
 )
