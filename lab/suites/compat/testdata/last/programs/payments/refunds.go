@@ -47,5 +47,7 @@ func refunds(bank *client.Client) {
 	left := must(bank.Refunds(ctx, client.RefundQuery{Payment: payment, From: mia}))
 	fmt.Println("left", left.Refunded, left.Refundable, len(left.Refunds), left.Refunds[0].Amounts, left.Refunds[0].Note.Reference)
 	fmt.Println("reverse", amounts(must(bank.Reverse(ctx, client.Refund{Payment: payment}))))
-	must(bank.Balance(ctx, shop)) // a strong read finishes the reversal, which BankAccount would not wait for
+	// Strong reads finish the reversal on both clusters, which BankAccount and Describe would not wait for.
+	must(bank.Balance(ctx, shop))
+	must(bank.Balance(ctx, mia))
 }
