@@ -76,7 +76,7 @@ func newBusiness(t *testing.T, now time.Time) *business {
 // wait advances the bank's clock. A payment to each cluster makes the earlier moments final.
 func (b *business) wait(d time.Duration) {
 	b.now = b.now.Add(d)
-	b.served.NowNs = b.now.UnixNano()
+	b.served.StopClockAt(b.now)
 	for _, name := range []string{"ann:eur", "bob:eur", "carl:eur", "dora:eur"} {
 		b.pay(operator, b.nextID(), "@world "+name+" 100000")
 	}
