@@ -147,7 +147,7 @@ func netChange(parts []Part, currency client.Currency, accounts ...string) *big.
 }
 
 // ownAccounts returns nil if a part names none of the owner's accounts. An owner sees only its own
-// parts, so a number then stands in for a name, and any sum would be wrong.
+// parts, so the other accounts have numbers instead of names, and any sum would be wrong.
 func ownAccounts(owner string, parts []Part) (own []string) {
 	for _, p := range parts {
 		sides := slices.DeleteFunc([]string{p.From, p.To}, func(name string) bool { return shard.OwnerOf(name) != owner })
