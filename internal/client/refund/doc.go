@@ -22,6 +22,7 @@
 //   - The shares do not depend on the order of the payment's parts.
 //   - Rounding errors do not add up, and proportional refunds of the whole leave nothing.
 //   - An account that passed on all that it received gets back what it has to return.
+//   - A payee's fees follow what that payee returns, also after a refund of chosen parts.
 //
 // # Where to find things
 //

@@ -17,14 +17,41 @@ type flow struct {
 	wanted   []*big.Rat
 	capacity []*big.Int
 	shares   []*big.Int // nil until the edge has its share
+	uneven   bool       // the earlier refunds were not proportional
+}
+
+// fit returns shares whose measure is exactly amount. Each is between zero and its capacity, and
+// close to its ideal value in f.wanted.
+func (f *flow) fit(amount *big.Int) []*big.Int {
+	f.shares = make([]*big.Int, len(f.edges))
+	gross := ratio(amount)
+	for _, i := range f.where(func(e edge) bool { return e.sign < 0 }) {
+		gross.Add(gross, ratio(clamp(round(f.wanted[i]), f.capacity[i])))
+	}
+	f.apportion(f.where(func(e edge) bool { return e.sign > 0 }), f.wanted, round(gross))
+	for slices.Contains(f.shares, nil) {
+		payer := f.nextPayer()
+		in, out := f.traffic(payer)
+		if f.uneven && in.Cmp(out) > 0 && !f.waits(payer) {
+			f.followPayee(payer)
+		} else {
+			f.assignShares(payer)
+		}
+	}
+	f.balance(amount)
+	return f.shares
+}
+
+// waits reports whether a part that an account received has no share yet.
+func (f *flow) waits(a shard.Account) bool {
+	return slices.ContainsFunc(f.where(func(e edge) bool { return e.to == a }), func(i int) bool { return f.shares[i] == nil })
 }
 
 // nextPayer returns an account that paid a part without a share, preferring one whose incoming parts
 // all have theirs.
 func (f *flow) nextPayer() shard.Account {
 	for i, e := range f.edges {
-		waits := slices.ContainsFunc(f.where(func(in edge) bool { return in.to == e.from }), func(j int) bool { return f.shares[j] == nil })
-		if f.shares[i] == nil && !waits {
+		if f.shares[i] == nil && !f.waits(e.from) {
 			return e.from
 		}
 	}
@@ -63,18 +90,48 @@ func (f *flow) assignShares(a shard.Account) {
 	if surplus := ratio(f.surplus(a)); f.passesOn(a) && surplus.Cmp(shortfall) < 0 {
 		shortfall = surplus
 	}
-	near := flow{f.graph, adjusted, f.capacity, f.shares}
-	near.apportion(group, round(total.Sub(total, shortfall)))
+	f.apportion(group, adjusted, round(total.Sub(total, shortfall)))
 }
 
+// followPayee gives shares to the remaining parts that an account paid, if it kept some of what it
+// received. Each part follows the fraction that this account has returned, and the account never
+// gets back more than it returns.
+func (f *flow) followPayee(a shard.Account) {
+	before, now := new(big.Int), new(big.Int)
+	for _, i := range f.where(func(e edge) bool { return e.to == a }) {
+		before.Add(before, f.refunded(i))
+		now.Add(now, f.shares[i])
+	}
+	in, _ := f.traffic(a)
+	group := slices.DeleteFunc(f.where(func(e edge) bool { return e.from == a }), func(i int) bool { return f.shares[i] != nil })
+	wanted := make([]*big.Rat, len(f.edges))
+	total := new(big.Int)
+	for _, i := range group {
+		exactBefore := new(big.Rat).SetFrac(mul(f.edges[i].paid, before), in)
+		exactAfter := new(big.Rat).SetFrac(mul(f.edges[i].paid, add(before, now)), in)
+		// A difference that rounding can explain is made up for. A larger one was intended, and stays.
+		start := round(exactBefore)
+		if within(len(group), f.refunded(i), exactBefore) {
+			start = f.refunded(i)
+		}
+		share := clamp(sub(round(exactAfter), start), f.capacity[i])
+		wanted[i] = ratio(share)
+		total.Add(total, share)
+	}
+	f.apportion(group, wanted, clamp(total, now))
+}
+
+// refunded returns what earlier refunds have returned of an edge.
+func (f *flow) refunded(i int) *big.Int { return sub(f.edges[i].paid, f.capacity[i]) }
+
 // apportion divides a total over a group of edges, within their capacities. Each edge first gets
-// its ideal share (f.wanted), rounded down. A large difference from the total is spread in
+// its ideal share in wanted, rounded down. A large difference from the total is spread in
 // proportion to the amounts paid, and the last units go to the largest remainders.
-func (f *flow) apportion(group []int, total *big.Int) {
+func (f *flow) apportion(group []int, wanted []*big.Rat, total *big.Int) {
 	rest, remainder := new(big.Int).Set(total), make([]*big.Rat, len(f.edges))
 	for _, i := range group {
-		f.shares[i] = clamp(floor(f.wanted[i]), f.capacity[i])
-		remainder[i] = new(big.Rat).Sub(f.wanted[i], ratio(f.shares[i]))
+		f.shares[i] = clamp(floor(wanted[i]), f.capacity[i])
+		remainder[i] = new(big.Rat).Sub(wanted[i], ratio(f.shares[i]))
 		rest.Sub(rest, f.shares[i])
 	}
 	move := func(i int, by *big.Int) {

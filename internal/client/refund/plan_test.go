@@ -69,6 +69,7 @@ func TestShares(t *testing.T) {
 	type requests = []Request
 	type parts = []testPart
 	type numbers = []uint64
+	twoShops := parts{{annEUR, seller, 4990}, {annEUR, shop, 6000}, {seller, fees, 145}, {shop, fees, 174}}
 	for _, c := range []struct {
 		name     string
 		payment  parts // each is {from, to, amount}
@@ -99,6 +100,7 @@ func TestShares(t *testing.T) {
 		{"a kept fee stays kept", parts{{annEUR, shop, 10000}, {shop, fees, 1000}}, requests{byPart(9000, 0), amount(500)}, numbers{500, 50}, nil},
 		{"also at the end", parts{{annEUR, shop, 10000}, {shop, fees, 1000}}, requests{byPart(9000, 0), amount(1000)}, numbers{1000, 100}, nil},
 		{"a fee follows a shortfall", parts{{2, 6, 50}, {2, shop, 50}, {shop, fees, 10}}, requests{byPart(50, 0, 0), amount(50)}, numbers{0, 50, 10}, nil},
+		{"half of a sale returns half of its fee", twoShops, requests{byPart(4990, 0, 145, 0), amount(3000)}, numbers{0, 3000, 0, 87}, nil},
 		{"a returned fee is not taken from another", parts{{2, shop, 100}, {shop, fees, 10}, {shop, tax, 10}}, requests{byPart(0, 10, 0), amount(50)}, numbers{50, 0, 5}, nil},
 		{"a platform returns what it already has", parts{{2, 6, 100}, {6, 7, 60}, {6, 8, 40}}, requests{byPart(0, 60, 0), amount(50)}, numbers{50, 0, 20}, nil},
 		{"a platform collects from the other sellers", parts{{2, 6, 100}, {6, 7, 60}, {6, 8, 20}, {6, 9, 20}}, requests{byPart(60, 60, 0, 0), amount(20)}, numbers{20, 0, 10, 10}, nil},

@@ -226,3 +226,34 @@ func TestNoDriftAfterAKeptPart(t *testing.T) {
 	}
 	require.Equal(t, units(4570, 5970, 199, 1791), p.Left())
 }
+
+// TestFeesFollowTheirShops refunds an order from several shops, each of which paid two fees. One shop
+// first returns money without its fees, and proportional refunds then return the rest.
+func TestFeesFollowTheirShops(t *testing.T) {
+	for seed := range uint64(200) {
+		rng := rand.New(rand.NewPCG(seed, 45))
+		var parts []testPart
+		for _, payee := range []uint64{platform, psp, seller} {
+			price := 500 + rng.Uint64N(10_000)
+			parts = append(parts, testPart{annEUR, payee, price}, testPart{payee, fees, price * 29 / 1000}, testPart{payee, tax, price / 6})
+		}
+		p := paymentOf(parts...)
+		first := make([]uint64, len(parts))
+		first[0] = parts[0].amount - rng.Uint64N(2)*200
+		_, err := p.refund(byPart(first...))
+		require.NoError(t, err)
+
+		// No shop gains from a refund.
+		for q, ok := proportional(p, rng); ok; q, ok = proportional(p, rng) {
+			got, err := p.refund(q)
+			require.NoError(t, err)
+			for i := 0; i < len(parts); i += 3 {
+				gotBack := got[i+1].MustAdd(got[i+2])
+				require.LessOrEqual(t, gotBack.Cmp(got[i]), 0, "seed %d: shares %v", seed, got)
+			}
+		}
+
+		// The other shops have returned everything in proportion, and so have all their fees back.
+		require.Equal(t, units(0, 0, 0, 0, 0, 0), p.Left()[3:], "seed %d", seed)
+	}
+}

@@ -16,7 +16,8 @@ import (
 // Each part has a cumulative target: what would be refunded of it if all refunds had been
 // proportional. Its share is the growth of that target, limited to what is left. If an earlier
 // refund took less than its proportion of a part, later refunds therefore do not make up for it.
-// Rounding errors do not add up.
+// Rounding errors do not add up. Once a refund was not proportional, the parts that a payee paid
+// out of its money, such as its fees, follow what that payee returns instead of their targets.
 func shares(p *Payment, scope []int, m measure, amount ledger.Amount) []ledger.Amount {
 	g := newGraph(p, scope, m)
 	before := g.numbers(make([]ledger.Amount, len(p.Parts)))
@@ -34,8 +35,10 @@ func shares(p *Payment, scope []int, m measure, amount ledger.Amount) []ledger.A
 	for i := range after {
 		wanted[i] = ratio(sub(after[i], before[i]))
 	}
+	f := &flow{graph: g, wanted: wanted, capacity: g.numbers(p.Left())}
+	f.uneven = slices.CompareFunc(before, refunded, (*big.Int).Cmp) != 0
 	amounts := make([]ledger.Amount, len(p.Parts))
-	for i, share := range g.fit(amount.Big(), wanted, g.numbers(p.Left())) {
+	for i, share := range f.fit(amount.Big()) {
 		amounts[g.edges[i].part] = amountOf(share)
 	}
 	return amounts
@@ -94,8 +97,7 @@ func (g *graph) exact(i int, measured *big.Int) *big.Rat {
 func (g *graph) targetsAfter(earlier, refunded []*big.Int) []*big.Int {
 	measured := g.measure(refunded)
 	for i := range g.edges {
-		off := new(big.Rat).Sub(g.exact(i, measured), ratio(refunded[i]))
-		if off.Abs(off).Cmp(big.NewRat(1, 1)) >= 0 || refunded[i].Cmp(g.edges[i].paid) > 0 {
+		if !within(1, refunded[i], g.exact(i, measured)) || refunded[i].Cmp(g.edges[i].paid) > 0 {
 			return g.advance(earlier, measured)
 		}
 	}
@@ -119,27 +121,12 @@ func (g *graph) advance(targets []*big.Int, measured *big.Int) []*big.Int {
 		wanted[i] = new(big.Rat).Sub(g.exact(i, measured), ratio(targets[i]))
 	}
 	if measured.Cmp(g.whole) < 0 {
-		for i, share := range g.fit(more, wanted, capacity) {
+		f := &flow{graph: g, wanted: wanted, capacity: capacity}
+		for i, share := range f.fit(more) {
 			next[i] = add(targets[i], share)
 		}
 	}
 	return next
-}
-
-// fit returns shares whose measure is exactly amount. Each is between zero and its capacity, and
-// close to its ideal value in wanted.
-func (g *graph) fit(amount *big.Int, wanted []*big.Rat, capacity []*big.Int) []*big.Int {
-	f := &flow{graph: g, wanted: slices.Clone(wanted), capacity: capacity, shares: make([]*big.Int, len(capacity))}
-	counted, gross := g.where(func(e edge) bool { return e.sign > 0 }), ratio(amount)
-	for _, i := range g.where(func(e edge) bool { return e.sign < 0 }) {
-		gross.Add(gross, ratio(clamp(round(wanted[i]), capacity[i])))
-	}
-	f.apportion(counted, round(gross))
-	for slices.Contains(f.shares, nil) {
-		f.assignShares(f.nextPayer())
-	}
-	f.balance(amount)
-	return f.shares
 }
 
 // where returns the indexes of the edges that match.
@@ -179,6 +166,12 @@ func floor(r *big.Rat) *big.Int  { return new(big.Int).Div(r.Num(), r.Denom()) }
 
 // round rounds half up.
 func round(r *big.Rat) *big.Int { return floor(new(big.Rat).Add(r, big.NewRat(1, 2))) }
+
+// within reports whether n differs from exact by less than some units.
+func within(units int, n *big.Int, exact *big.Rat) bool {
+	off := new(big.Rat).Sub(exact, ratio(n))
+	return off.Abs(off).Cmp(big.NewRat(int64(units), 1)) < 0
+}
 
 // clamp limits n to the range from zero to limit, which may be nil.
 func clamp(n, limit *big.Int) *big.Int {
