@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -58,30 +59,19 @@ func TestForeignBlocksAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzDecodeVote: any input decodes to a vote that encodes to the same bytes, or is refused.
-func FuzzDecodeVote(f *testing.F) {
-	f.Add(AppendVote(nil, &someVotes()[0]))
-	f.Add(AppendVote(nil, &someVotes()[1])[:50])
-	f.Fuzz(func(t *testing.T, in []byte) {
-		v, rest, ok := DecodeVote(in)
-		if !ok {
-			require.Less(t, len(in), VoteSize)
-			return
-		}
-		require.Equal(t, in, append(AppendVote(nil, &v), rest...))
-	})
-}
-
 // FuzzForgery checks that a block with a forged MAC is rejected, whatever its content.
 func FuzzForgery(f *testing.F) {
 	b := ring().Sign(1, Stamp{}, someVotes())
 	f.Add(AppendVote(nil, &b.Votes[0]), b.MAC[:], uint32(1), uint32(2))
-	f.Fuzz(func(t *testing.T, vote, mac []byte, shardID, key uint32) {
-		v, _, ok := DecodeVote(vote)
-		if !ok {
+	f.Fuzz(func(t *testing.T, slots, mac []byte, shardID, key uint32) {
+		// The block that was signed is no forgery.
+		if bytes.Equal(slots, b.AppendSlots(nil)) {
 			return
 		}
-		forged := Block{Bank: BankID{1}, Shard: b.Shard, KeyID: KeyID(key), Votes: []Vote{v}}
+		forged := Block{Bank: BankID{1}, Shard: b.Shard, KeyID: KeyID(key)}
+		if !forged.DecodeSlots(slots) {
+			return
+		}
 		copy(forged.MAC[:], mac)
 		if shardID != 0 {
 			forged.Shard = 2

@@ -41,15 +41,6 @@ func AppendVote(b []byte, v *Vote) []byte {
 	return binary.LittleEndian.AppendUint32(b, v.Epoch)
 }
 
-// DecodeVote reads what AppendVote wrote and returns the rest; ok is false if b is too short.
-func DecodeVote(b []byte) (v Vote, rest []byte, ok bool) {
-	if len(b) < VoteSize {
-		return Vote{}, nil, false
-	}
-	v.decode(b)
-	return v, b[VoteSize:], true
-}
-
 // decode reads the slot with which b begins.
 func (v *Vote) decode(b []byte) {
 	v.ID, v.Digest = ledger.TransferID(b), ledger.Digest(b[16:])
