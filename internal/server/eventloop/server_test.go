@@ -245,17 +245,25 @@ func TestIdleLogGetsOneMark(t *testing.T) {
 	b := newBank(t, 1)
 	b.leader()
 	log := b[1].server.Log()
-	for range markAfterTicks {
+	founded := log.Written()
+
+	// The log waits, because another entry may follow soon.
+	for range markAfterTicks - 1 {
 		b.tick()
 	}
+	require.Equal(t, founded, log.Written())
+
+	// The next tick writes one block, and syncs it.
+	b.tick()
+	marked := log.Written()
+	require.Greater(t, marked.Bytes, founded.Bytes)
+	require.Equal(t, founded.Syncs+1, marked.Syncs)
 
 	// After its mark, the idle log writes nothing more.
-	before := log.Written()
 	for range 3 * markAfterTicks {
 		b.tick()
 	}
-	require.Equal(t, before, log.Written())
-	require.Equal(t, markAfterTicks, b[1].server.ticks.idle)
+	require.Equal(t, marked, log.Written())
 }
 
 func TestFatalOutputSendsNothing(t *testing.T) {

@@ -1,6 +1,7 @@
 package filecmd_test
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -54,15 +55,25 @@ func TestRemovingARefusedLineIsDetected(t *testing.T) {
 // TestLineFixedInBothFilesIsPaidOnce corrects a refused line in the original file and in the
 // --rejected file, and runs both.
 func TestLineFixedInBothFilesIsPaidOnce(t *testing.T) {
-	c, dir := clitest.NewBank(t), t.TempDir()
-	pay, rest := filepath.Join(dir, "pay.csv"), filepath.Join(dir, "rest.csv")
-	for _, x := range [][3]string{{pay, "5,9999,4\n", "--batch may --rejected " + rest}, {rest, "5,9,4\n", "--batch may-again"}, {pay, "5,9,4\n1,2,1\n", "--batch may"}} {
-		if err := os.WriteFile(x[0], []byte(x[1]), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		clitest.RunLine(t, c, "file-transfer "+x[0]+" "+x[2])
-	}
-	if b, err := c.Balance(t.Context(), 9); err != nil || b.Balance != "14" {
-		t.Errorf("balance %s, want 14: %v", b.Balance, err)
-	}
+	t.Chdir(t.TempDir())
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+
+	// The line is refused, because its payee does not exist.
+	require.NoError(t, os.WriteFile("pay.csv", []byte("5,9999,4\n"), 0o600))
+	b.Want(exit.Refused, "file-transfer pay.csv --batch may --rejected rest.csv", "1 refused")
+
+	// The corrected rejected file pays it.
+	rejected, err := os.ReadFile("rest.csv")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile("rest.csv", bytes.Replace(rejected, []byte("5,9999,4"), []byte("5,9,4"), 1), 0o600))
+	b.Want(exit.OK, "file-transfer rest.csv --batch may-again", "1 committed")
+
+	// The corrected original counts that line as paid.
+	require.NoError(t, os.WriteFile("pay.csv", []byte("5,9,4\n"), 0o600))
+	b.Want(exit.OK, "file-transfer pay.csv --batch may", "nothing new: 1 committed and 0 refused")
+
+	// A line below it could be the refused one after an insertion, so nothing is sent.
+	require.NoError(t, os.WriteFile("pay.csv", []byte("5,9,4\n1,2,1\n"), 0o600))
+	b.Want(exit.Usage, "file-transfer pay.csv --batch may", "line 2 is new", "nothing was sent")
+	b.Has(map[string]string{"9": "14", "2": "10"})
 }
