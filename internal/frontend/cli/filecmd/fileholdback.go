@@ -16,15 +16,19 @@ func (r *fileRun) withheldText() string {
 	return fmt.Sprintf("; %s not sent, to keep the order of the statements", human.Plural(r.result.Withheld, "later line"))
 }
 
+// retriesOutOfOrder reports whether a history has refused lines that its later lines do not wait for.
+func (r *fileRun) retriesOutOfOrder() bool {
+	return r.result.History && r.result.Refused > r.result.TimedOut
+}
+
 // awaitRetries returns the error of a history in which lines have timed out. refused
 // counts the refusals for any reason.
 func (r *fileRun) awaitRetries(refused int) error {
 	reasons := "and every refusal is timed_out"
-	steps := r.retrySteps()
 	if others := refused - r.result.TimedOut; others > 0 {
 		reasons = human.Count(others) + " of them for another reason than timed_out"
-		steps = append(steps, "only timed_out holds lines back, so a retry of the other refused lines may be out of order")
 	}
+	steps := r.retrySteps()
 	return exit.Errorf(client.CodeRefused, "%s aborted, %s%s", human.Plural(refused, "transfer"), reasons, r.withheldText()).
 		Steps(steps[0], steps[1:]...)
 }

@@ -170,10 +170,40 @@ func TestHoldBackStopsOnlyLaterLines(t *testing.T) {
 	b.Has(map[string]string{"2": "11", "3": "10"})
 }
 
+const outOfOrder = "paying its refused lines later puts them out of order"
+
+func TestHistoryWarnsThatRetriesAreOutOfOrder(t *testing.T) {
+	const uncovered = "4,5,99,2020-01-06,uncovered\n"
+	for name, c := range map[string]struct {
+		flags string
+		warns bool
+	}{
+		"plain output":        {"", true},
+		"a table":             {" -o table", true},
+		"a rejected file":     {" --rejected refused.csv", true},
+		"no order to be kept": {" --unordered", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newLateBank(t, outageHistory+uncovered)
+			code, out := clitest.RunLine(t, b.Bank, "file-transfer history.csv --batch history"+c.flags)
+			require.Equal(t, exit.Refused, code, out)
+			require.Equal(t, c.warns, strings.Contains(out, outOfOrder), out)
+		})
+	}
+}
+
+func TestRetryOfATimeoutIsNotOutOfOrder(t *testing.T) {
+	b := newLateBank(t, outageHistory)
+	b.timeOut(1)
+	_, out := clitest.RunLine(t, b.Bank, holdingBack)
+	require.Contains(t, out, "every refusal is timed_out")
+	require.NotContains(t, out, outOfOrder)
+}
+
 func TestHoldBackNamesOtherRefusals(t *testing.T) {
 	b := newLateBank(t, outageHistory+"4,5,99,2020-01-06,uncovered\n4,5,1,2020-01-07,past\n")
 	b.timeOut(1)
-	b.advice(holdingBack, "2 transfers aborted, 1 of them for another reason than timed_out; 2 later lines", "may be out of order")
+	b.advice(holdingBack, "2 transfers aborted, 1 of them for another reason than timed_out; 2 later lines", outOfOrder)
 	b.wantStatement("5", "past")
 }
 
