@@ -135,7 +135,7 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 		all.links(name, documents)
 	}
 	if commandLine == "" {
-		commandLine = documents["docs/reference/cli.md"] + documents["docs/reference/shell.md"] + documents["docs/reference/commands.md"]
+		commandLine = documents["docs/reference/commands.md"] + documents["docs/reference/shell.md"] + documents["lab/README.md"]
 	}
 	all.commands(commandLine)
 	slices.Sort(all.problems)
@@ -266,7 +266,7 @@ func (t *tree) commands(document string) {
 		if l, ok := e.(*ast.BasicLit); ok && l.Kind == token.STRING {
 			s, _ := strconv.Unquote(l.Value)
 			if words := strings.Fields(s); len(words) > 0 && !named[words[0]] {
-				t.reportf(pos, "command", "%s is in neither docs/reference/commands.md nor docs/reference/cli.md", words[0])
+				t.reportf(pos, "command", "%s is in neither docs/reference/commands.md nor lab/README.md", words[0])
 			}
 		}
 	}

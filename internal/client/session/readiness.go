@@ -10,7 +10,7 @@ import (
 const idleProbeTicks = 100
 
 // Readiness is the engine's verdict on whether the client can use the bank at all. It follows from
-// the health of the clusters (health.go), and docs/operate/readiness.md states it for operators.
+// the health of the clusters (health.go), and docs/operate/monitor.md states it for operators.
 type Readiness uint8
 
 // Verdicts.

@@ -48,7 +48,7 @@ const routesIntroduction = "# HTTP routes\n\n<!-- Generated from the OpenAPI doc
 var otherRoutes = map[string]string{
 	"GET /{$}":             "The [web console](console.md). The routes under `/console/` and `/demo` exist only for it.",
 	"GET /livez":           "`ok` while the client server is running.",
-	"GET /readyz":          "`ok`, or 503 while the client server is [unready](../operate/readiness.md).",
+	"GET /readyz":          "`ok`, or 503 while the client server is [unready](../operate/monitor.md#readiness).",
 	"GET /metrics":         "The client server's [Prometheus metrics](metrics.md#client-servers).",
 	"GET /performance":     "The throughput and latency that `raftbank performance` prints.",
 	"GET /docs":            "The API documentation as a web page.",

@@ -7,7 +7,7 @@ type FileWarning struct {
 	Message string      `json:"message"`
 }
 
-// WarningCode is the kind of a FileWarning. docs/reference/file-warnings.md explains each.
+// WarningCode is the kind of a FileWarning. docs/reference/file-batches.md explains each.
 type WarningCode string
 
 // The codes of warnings.
