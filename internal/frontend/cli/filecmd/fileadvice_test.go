@@ -147,6 +147,22 @@ func TestNewIDOfABatchWithItsOwnIDsCountsAsUsed(t *testing.T) {
 	require.Contains(t, d.pay("rest.csv", header+newcomer, "", exit.Usage), `the id "103" was sent on`)
 }
 
+// A batch of 0.10.0 leaves no trace of its ids, so those that another batch has used are not all that
+// was paid.
+func TestFileOfAnEarlierReleaseIsNotCalledPartlyPaid(t *testing.T) {
+	const header, ana, ben = "id,to,amount\n", "101,ana:eur,5\n", "102,ben:eur,9\n"
+	d := newDesk(t)
+	beginWithOwnIDs(t, d.Bank, "may")
+	d.Bank = &faultyBank{Backend: d.Bank, skipped: bank.SeenMarker("101")}
+	d.pay("may.csv", header+ana+ben, "--batch may", exit.OK)
+
+	refusal := d.pay("copy.csv", header+ana+ben, "", exit.Usage)
+
+	require.Contains(t, refusal, "has 1 id that another batch has used")
+	require.Contains(t, refusal, "other lines may have been paid too")
+	require.NotContains(t, refusal, "delete the listed ones")
+}
+
 func TestReversedIDIsNotCalledPaid(t *testing.T) {
 	d := newDesk(t)
 	d.pay("wrong.csv", "id,to,amount\nK-1,ana:eur,100\n", "", exit.OK)

@@ -177,6 +177,10 @@ func (r *Run) replanIfUsed(ctx context.Context) error {
 func (r *Run) refuseUsed() error {
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.used.First)
 	others := "to pay only the other lines, delete the listed ones"
+	// Releases up to 0.10.0 did not record their ids for other batches, so the list may be incomplete.
+	if at := cmp.Or(r.repeats.samePayments, r.repeats.named); !at.IsZero() {
+		others = "the other lines may have been paid too, because another batch ran a file with the same payers, payees and amounts on " + timeText(at)
+	}
 	if line := r.plan.doubts.undone.reversed; line != 0 {
 		others = fmt.Sprintf("line %d was reversed, and later lines may have been too. Delete only the lines that are still paid, and give the others new ids", line)
 	}
