@@ -87,6 +87,8 @@ func runUpgrade(ctx context.Context, a *app.App, call func(app.Backend, context.
 		case err != nil:
 		case u.Next != "":
 			a.Notef("Next: %s", u.Next)
+		case len(u.Silent) > 0:
+			a.Notef("Every cluster uses format level %d, but there is no answer from %s, so the upgrade cannot be checked; see: raftbank status", u.Level, human.Servers(u.Silent))
 		case len(u.Versions) > 1:
 			a.Notef("There is nothing to finish: these versions support the same format level")
 		default:
