@@ -16,11 +16,6 @@ func (r *fileRun) withheldText() string {
 	return fmt.Sprintf("; %s not sent, to keep the order of the statements", human.Plural(r.result.Withheld, "later line"))
 }
 
-// retriesOutOfOrder reports whether a history has refused lines that its later lines do not wait for.
-func (r *fileRun) retriesOutOfOrder() bool {
-	return r.result.History && r.result.Refused > r.result.TimedOut
-}
-
 // awaitRetries returns the error of a history in which lines have timed out. refused
 // counts the refusals for any reason.
 func (r *fileRun) awaitRetries(refused int) error {

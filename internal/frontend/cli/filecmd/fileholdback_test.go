@@ -170,7 +170,7 @@ func TestHoldBackStopsOnlyLaterLines(t *testing.T) {
 	b.Has(map[string]string{"2": "11", "3": "10"})
 }
 
-const outOfOrder = "paying its refused lines later puts them out of order"
+const outOfOrder = "paying refused lines later puts them out of order"
 
 func TestHistoryWarnsThatRetriesAreOutOfOrder(t *testing.T) {
 	const uncovered = "4,5,99,2020-01-06,uncovered\n"
@@ -190,6 +190,18 @@ func TestHistoryWarnsThatRetriesAreOutOfOrder(t *testing.T) {
 			require.Equal(t, c.warns, strings.Contains(out, outOfOrder), out)
 		})
 	}
+}
+
+func TestRejectedFileOfAHistoryWarnsToo(t *testing.T) {
+	b := newLateBank(t, outageHistory+"4,5,11,2020-01-06,uncovered\n")
+	b.Want(exit.Refused, "file-transfer history.csv --batch history --rejected refused.csv")
+	rejected, err := os.ReadFile("refused.csv")
+	require.NoError(t, err)
+	require.Contains(t, string(rejected), outOfOrder)
+
+	// A user who does not mind the order can still pay it.
+	b.Want(exit.OK, "transfer 6 4 1")
+	b.Want(exit.OK, "file-transfer refused.csv --batch history-again", "1 committed")
 }
 
 func TestRetryOfATimeoutIsNotOutOfOrder(t *testing.T) {

@@ -23,10 +23,6 @@ const refusedNamed = 10
 // onlyComments describes a rejected file that cannot pay anything.
 const onlyComments = "%s has the refused lines only as comments, so there is nothing to run. Each comment says why."
 
-// outOfOrder precedes the advice to retry the refused lines of a history.
-const outOfOrder = "This file is a history, and paying its refused lines later puts them out of order in the statements. " +
-	"If their order matters, correct the file and import it into a new bank."
-
 // finish prints the summary and says how the run ended. stopped is the error that ended it early.
 func (r *fileRun) finish(run *payrun.Run, elapsed time.Duration, stopped error) error {
 	r.result = run.Result()
@@ -142,8 +138,8 @@ func (r *fileRun) refusedTable(w io.Writer) {
 		rows = append(rows, []string{"line", fmt.Sprint(p.Line), p.From + " -> " + p.To, p.Amount.String(), why})
 	}
 	r.app.Grid(w, ". #. >. #. .", "", rows)
-	if r.retriesOutOfOrder() {
-		_, _ = fmt.Fprintln(w, "  "+outOfOrder)
+	if r.result.OutOfOrder {
+		_, _ = fmt.Fprintln(w, "  "+payrun.OutOfOrderNotice)
 	}
 	switch {
 	case r.result.Refused == 0:
@@ -196,8 +192,8 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 	if more := refused - refusedNamed; more > 0 {
 		a.Tellf("and %s", human.Plural(more, "more refused line"))
 	}
-	if r.retriesOutOfOrder() {
-		a.Tellf(outOfOrder)
+	if r.result.OutOfOrder {
+		a.Tellf(payrun.OutOfOrderNotice)
 	}
 	switch {
 	case r.result.Comments == refused:

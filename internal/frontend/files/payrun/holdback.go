@@ -44,3 +44,12 @@ func (r *Run) noteTimeout(j job, result client.Result) {
 		r.plan.history.stall(j)
 	}
 }
+
+// OutOfOrderNotice accompanies the advice to retry the refused lines of a history.
+const OutOfOrderNotice = "In a history, paying refused lines later puts them out of order in the statements. " +
+	"Retry them only if that does not matter. Otherwise, correct the history and import it into a new bank."
+
+// retriesOutOfOrder reports whether a history has refused lines that its later lines do not wait for.
+func (r *Run) retriesOutOfOrder() bool {
+	return r.isHistory() && r.refused.count > r.plan.history.holdBack.timedOut
+}

@@ -168,6 +168,9 @@ func (r *Run) WriteRejected(open int) error {
 // introduceRejected writes the comments at the top of the file of refused lines.
 func (r *Run) introduceRejected(printf func(string, ...any), open int) {
 	printf("# %s from %s, refused in batch %s.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
+	if r.retriesOutOfOrder() {
+		printf("# %s", OutOfOrderNotice)
+	}
 	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
 	printf("#   %s", r.host.RejectedCommand())
 	if r.refused.offers.withID > 0 {

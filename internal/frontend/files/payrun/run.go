@@ -184,7 +184,8 @@ type Result struct {
 	Refused  int  // lines that this run or an earlier one refused
 	Comments int  // refused lines that the rejected file has only as comments
 	Numbered bool // every line is between numbered accounts
-	History  bool // the run keeps the order of the statements
+	// OutOfOrder means that OutOfOrderNotice applies.
+	OutOfOrder bool
 	// WithoutRetryID counts the rejected file's lines whose retries this file will not recognize.
 	WithoutRetryID int
 	// Meanwhile counts the lines that another run of the batch decided during this one.
@@ -210,7 +211,7 @@ func (r *Run) Result() Result {
 		Refused:      r.refused.count,
 		Comments:     r.refused.offers.held,
 		Numbered:     r.plan.numbered,
-		History:      r.isHistory(),
+		OutOfOrder:   r.retriesOutOfOrder(),
 		Meanwhile:    r.meanwhile,
 		Paid:         r.paid.List(),
 		BatchPaid:    r.plan.batchPaid.List(),
