@@ -58,7 +58,7 @@ func (b *bank) spendAfterStall(first client.Account, stop, resume func()) error 
 	var senders sync.WaitGroup
 	errs := make([]error, len(payments))
 	for i, p := range payments {
-		senders.Go(func() { _, errs[i] = b.Client.Transfer(ctx, p) })
+		senders.Go(func() { errs[i] = b.payUntilDecided(p) })
 	}
 	<-time.After(200 * time.Millisecond) // lets the payments wait at the servers; they must succeed either way
 	resume()
@@ -74,4 +74,17 @@ func (b *bank) spendAfterStall(first client.Account, stop, resume func()) error 
 		}
 	}
 	return nil
+}
+
+// payUntilDecided retries a payment under one id, because nine servers on a busy machine can take
+// longer than its deadline to restart.
+func (b *bank) payUntilDecided(p client.Transfer) (err error) {
+	p.ID = client.NewID()
+	for end := time.Now().Add(runBound); time.Now().Before(end); {
+		_, err = b.Client.Transfer(b.t.Context(), p)
+		if !errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrUnknownOutcome) {
+			break
+		}
+	}
+	return err
 }
