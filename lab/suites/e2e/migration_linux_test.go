@@ -45,7 +45,9 @@ var peakMemory = regexp.MustCompile(`VmHWM:\s*(\d+)`)
 // measure runs the script's first use of a command. It polls the peak memory, because the one that a
 // process reports at its exit includes that of its parent.
 func (m *migration) measure(command string, flags ...string) (took time.Duration, peakKiB int) {
-	line := regexp.MustCompile(`raftbank (` + command + ` .*) "\$`).FindStringSubmatch(m.script)[1]
+	line := regexp.MustCompile(command + ` .*`).FindString(m.script)
+	require.NotEmpty(m.t, line, "the guide's script has no %s", command)
+	line, _, _ = strings.Cut(line, " --rejected ") // that file's name needs a shell
 	cmd := exec.Command(binary, slices.Concat(strings.Fields(line), flags, []string{"--config", m.config})...)
 	cmd.Dir = m.dir
 	p, err := process.StartCommand(cmd, filepath.Join(m.dir, "log"))
