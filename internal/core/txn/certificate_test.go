@@ -1,7 +1,7 @@
 package txn
 
 import (
-	"bytes"
+	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -63,11 +63,9 @@ func TestForeignBlocksAreRefused(t *testing.T) {
 func FuzzForgery(f *testing.F) {
 	b := ring().Sign(1, Stamp{}, someVotes())
 	f.Add(AppendVote(nil, &b.Votes[0]), b.MAC[:], uint32(1), uint32(2))
+	f.Add(b.AppendSlots(nil), []byte("another MAC"), uint32(0), uint32(b.KeyID))
+	f.Add(b.AppendSlots(nil), b.MAC[:], uint32(0), uint32(b.KeyID))
 	f.Fuzz(func(t *testing.T, slots, mac []byte, shardID, key uint32) {
-		// The block that was signed is no forgery.
-		if bytes.Equal(slots, b.AppendSlots(nil)) {
-			return
-		}
 		forged := Block{Bank: BankID{1}, Shard: b.Shard, KeyID: KeyID(key)}
 		if !forged.DecodeSlots(slots) {
 			return
@@ -75,6 +73,9 @@ func FuzzForgery(f *testing.F) {
 		copy(forged.MAC[:], mac)
 		if shardID != 0 {
 			forged.Shard = 2
+		}
+		if reflect.DeepEqual(forged, b) { // the signed block itself is no forgery
+			return
 		}
 		require.Error(t, ring().Verify(&forged), "accepted a forged block")
 	})
