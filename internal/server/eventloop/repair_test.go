@@ -232,6 +232,34 @@ func TestHalfAppliedEntryPaysOnce(t *testing.T) {
 	}
 }
 
+// The answer to an old PREPARE reads the vote's actor while the event loop takes back a worker.
+func TestServerResumesAfterDamageInTheAnswerOfAJob(t *testing.T) {
+	s, op := newSiteWithOldVote(t)
+	voteRow := s.lead.state().RowsOf(op.ID())[0].Position
+	prepare := func() wire.Message {
+		return &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}}
+	}
+	s.commit(ledger.Command{
+		Kind: ledger.CmdTransfer, Records: paymentBetween(2, 3, 1), Actors: ledger.Actors{{Actor: ledger.Actor{Via: "shop"}}},
+	})
+	s.ask(s.leader(2), prepare())
+	s.request(&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}}) // commits the payment
+	s.fill(3000)
+	s.tick(20)
+	s.restartAll() // empties the caches
+	s.tick(20)
+
+	s.damageRow(s.lead.id, voteRow)
+	s.request(prepare())
+	require.True(t, s.lead.server.Repairs().Stalled)
+
+	s.damageRow(s.lead.id, voteRow) // the bit flips back
+	s.until("the server leads again", func() bool { return s.leader(1) != nil })
+	s.request(prepare())
+	require.Len(t, s.results(), 1)
+	require.Equal(t, ledger.Committed, s.results()[0].State)
+}
+
 func TestDamagedServersStartTogether(t *testing.T) {
 	s := newAgedSite(t, agedOptions{servers: 3})
 	for _, id := range s.servers(1) {

@@ -116,6 +116,7 @@ type Server struct {
 	sums     sums
 
 	saving  *store.Job // the checkpoint job that the host is running, or nil
+	workers int        // how many workers the host is running, also those of a discarded replica
 	fetched bool       // intake has a complete checkpoint, which is waiting to be installed
 	ticks   ticks
 }

@@ -16,8 +16,6 @@ type stall struct {
 	damage *store.HistoryDamage
 	// dirty is set if a replica may have changed the store, which must then be reopened.
 	dirty bool
-	// workers counts the workers of the discarded replica that may still be reading the store's files.
-	workers int
 }
 
 // stallOnPanic stalls the server if a panic was caused by damage to the history. Other panics pass
@@ -35,11 +33,9 @@ func (s *Server) stallOn(failure any, dirty bool) bool {
 	if !ok {
 		return false
 	}
-	stall := &stall{damage: damage, dirty: dirty}
-	s.repairs.stall = stall
+	s.repairs.stall = &stall{damage: damage, dirty: dirty}
 	s.out = replica.Output{}
 	if s.replica != nil {
-		stall.workers = s.replica.RunningWorkers()
 		s.out = s.replica.Abandon(s.Waiting().Encode())
 	}
 	s.replica = nil
@@ -74,7 +70,7 @@ func (s *Server) resume() (Step, error) {
 	rows := r.stall.damage.Rows
 	progress := r.exchange.Progress(rows)
 	switch {
-	case s.saving != nil || r.stall.workers > 0:
+	case s.filesInUse():
 	case progress.Done:
 		return s.reload()
 	case rows.End > s.store.Last().Rows && rows != r.replayed:

@@ -229,25 +229,28 @@ func (s *Server) prepareSegment() (Step, error) {
 
 // Worked takes the completed worker of a Work step. It may be called only during a Wait step.
 func (s *Server) Worked(w *replica.Worker) {
-	if stall := s.repairs.stall; stall != nil {
-		stall.workers--
+	s.workers--
+	if s.repairs.stall != nil {
 		return
 	}
 	defer s.stallOnPanic()
 	s.replica.WorkerDone(w)
 }
 
+// filesInUse reports whether the store's files must stay open for a checkpoint job or a worker.
+func (s *Server) filesInUse() bool { return s.saving != nil || s.workers > 0 }
+
 // finishTurn ends an iteration of the main loop. It starts the replica's workers, and then
 // installs a fetched checkpoint, stops, or waits for input.
 func (s *Server) finishTurn() (Step, error) {
 	if !s.fetched { // otherwise new workers could delay the installation indefinitely
 		if w := s.replica.NextWorker(); w != nil {
+			s.workers++
 			s.next = (*Server).finishTurn
 			return Step{Do: Work, Worker: w}, nil
 		}
 	}
-	// The files must stay open while a checkpoint is saved or a worker reads them.
-	if s.fetched && s.saving == nil && s.replica.RunningWorkers() == 0 {
+	if s.fetched && !s.filesInUse() {
 		s.fetched = false
 		if s.replica.Group.StillBehind() {
 			s.next = (*Server).install

@@ -72,12 +72,3 @@ func (r *Replica) WorkerDone(w *Worker) {
 	w.pool.finish(w)
 	r.queries.resumeBorrowers()
 }
-
-// RunningWorkers returns how many workers have started and are not done. They read the history's
-// files.
-func (r *Replica) RunningWorkers() (n int) {
-	for i := range r.jobs.pools {
-		n += len(r.jobs.pools[i].running)
-	}
-	return n
-}
