@@ -3,6 +3,8 @@ package sim
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -47,4 +49,33 @@ func TestCheckerAcceptsTheResolutionOfAPartialApproval(t *testing.T) {
 	b.check.cards.placedAt[op.ID()] = 1
 	b.load.handleResolveOrCancel(b.clients[0], &submission{kind: askResolve, id: op.ID()}, &session.Result{Decision: txn.DecidedCommitted, Operation: op})
 	b.requireNoViolation()
+}
+
+// A wallet has 6 when a hold of up to 75 is deferred. A later item of the same entry may take them.
+func TestRefusalOfADeferredPartialApproval(t *testing.T) {
+	for name, c := range map[string]struct {
+		taken     int64
+		justified bool
+	}{"nothing is left": {6, true}, "one unit is left": {5, false}} {
+		t.Run(name, func(t *testing.T) {
+			const number = 1
+			b := newSteadyBank(t, millisecond)
+			shortages := &shortages{w: b.world, real: map[refShortage]bool{}}
+			truth := &shardTruth{ref: newRefShard(1)}
+			truth.ref.onShortage = func(short refShortage) { shortages.record(truth, short) }
+			wallet := newRefAccount(1)
+			wallet.in.SetInt64(6)
+			wallet.preparedCount = 1
+			truth.ref.accounts[keyOf(number, 0)] = wallet
+			hold := ledger.Operation{ledger.Transfer{
+				ID: b.load.newID(), Kind: ledger.KindHold, UpTo: true, Debit: number, Credit: 2, Amount: ledger.Units(75), UserData: 1000,
+			}.Record()}
+			require.Equal(t, ledger.ResultDefer, truth.ref.submitUpTo(hold, 0).code)
+
+			wallet.out.SetInt64(c.taken)
+			shortages.recheckAfterEntry(truth)
+			shortages.refusalIsJustified(&ledger.Outcome{Reason: ledger.ReasonInsufficientFunds, Account: number}, hold)
+			require.Equal(t, c.justified, !b.fired[CheckRefusal])
+		})
+	}
 }

@@ -205,6 +205,8 @@ func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) v
 		// passed.
 		allowed := a.state != ledger.AccountClosed && a.state&ledger.AccountNoDebits == 0 && s.timeNs/1e9 < int64(t.UserData)
 		if allowed && a.available().Sign() > 0 && a.preparedCount > 0 && settled == 0 {
+			// Later items of the entry may leave the account without even one unit.
+			s.reportShortage(refShortage{t.ID, t.Debit, ledger.ReasonInsufficientFunds, ledger.Units(1)})
 			return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
 		}
 	}
