@@ -19,8 +19,8 @@ import (
 
 // The commit and the version of the release that the report compares with.
 const (
-	lastRelease = "97364a0b70c1a4d3fe675b256ad54c9cf1d66cd3"
-	lastVersion = "0.10.0"
+	lastRelease = "416ee980db0bc7402e986ea52191f90cb908f207"
+	lastVersion = "0.11.0"
 )
 
 // clusterCounts are the sizes of bank for which the comparisons are made.

@@ -7,7 +7,7 @@ import (
 
 // base is the version without the commit. The commit of a release sets a plain number such as
 // "0.3.0". The maintainer's next commit raises the last number and appends "-dev": "0.3.1-dev".
-const base = "0.11.0"
+const base = "0.11.1-dev"
 
 // hashDigits is how much of the commit's hash a version contains.
 const hashDigits = 7

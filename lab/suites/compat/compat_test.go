@@ -51,13 +51,8 @@ func checkScript(t *testing.T, path string, p programs) {
 		b.migrateIfNeeded()
 	}
 	excepted := breaks.Read(t, "script")
-	upgraded := upgradeSteps(t)
 	for _, step := range checked {
-		command := step.text
-		if p.client == current.client {
-			command = upgraded(command)
-		}
-		got, answer := b.do(command)
+		got, answer := b.do(step.text)
 		lost := slices.DeleteFunc(missing(step.facts, got), func(fact string) bool {
 			return excepted.Cover(filepath.ToSlash(path) + ": " + step.text + " => " + fact)
 		})
@@ -90,25 +85,4 @@ func (b *bank) migrateIfNeeded() {
 	}
 	must(t, os.Rename(old, old+"-0.1"))
 	must(t, os.Rename(filepath.Join(b.dir, advice[3]), old))
-}
-
-// upgradeSteps returns a function that changes a step as the changelog tells its user to.
-func upgradeSteps(t *testing.T) func(step string) string {
-	edits := []struct {
-		steps    breaks.Patterns
-		old, new string
-	}{
-		{breaks.Read(t, "again"), " --batch ", " --again --batch "},
-		{breaks.Read(t, "refundable"), " --type liability", " --type liability --refundable true"},
-		{breaks.Read(t, "parts"), `{"amount"`, `{"company_parts":false,"amount"`},
-		{breaks.Read(t, "spawn"), "$ bench ", "$ bench --spawn "},
-	}
-	return func(step string) string {
-		for _, e := range edits {
-			if e.steps.Cover(step) {
-				return strings.Replace(step, e.old, e.new, 1)
-			}
-		}
-		return step
-	}
 }

@@ -104,10 +104,8 @@ func (b *bank) payCorpus() (all script) {
 }
 
 func (b *bank) payFile(name string) (paid []string) {
-	command := append([]string{"file-transfer", name, "-o", "jsonl"}, corpusFlags(name)...)
-	if b.client == current.client { // many files have the same payments
-		command = append(command, "--again")
-	}
+	// Many files have the same payments.
+	command := append([]string{"file-transfer", name, "--again", "-o", "jsonl"}, corpusFlags(name)...)
 	out := b.run(command...)
 	for line := range strings.Lines(out.Out) {
 		var p struct {

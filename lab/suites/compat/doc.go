@@ -29,8 +29,6 @@
 //	programs/         Go programs that use them, and their output
 //	python.txt        the public names of an SDK, which lab/suites/clients checks; likewise typescript.txt
 //
-// testdata/upgraded replaces the files of those programs that a break has made impossible to compile.
-//
 // # Recording
 //
 // Every recorded fact must still hold, unless testdata/breaks.txt lists it. Answers may have more:

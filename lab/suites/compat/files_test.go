@@ -24,7 +24,7 @@ const begunFile = "begun.json"
 // begun lists the files that a release has begun.
 type begun struct {
 	Sending, Reversing []string
-	Skipping           bool // skipped.txt
+	Skipping           bool // skipped.txt, which only releases up to 0.10.0 could begin
 }
 
 // skipping is what a release has run with --on-error=skip, which pays only lines of three integers.
@@ -39,7 +39,7 @@ func (r release) recordFiles(t *testing.T, p programs) {
 	})
 	var v begun
 	for _, file := range corpus {
-		command := append([]string{"file-transfer"}, corpusFlags(file.text)...)
+		command := append([]string{"file-transfer", "--again"}, corpusFlags(file.text)...)
 		if path.Dir(file.text) == "accounts" {
 			command = words("account import")
 		}
@@ -47,8 +47,6 @@ func (r release) recordFiles(t *testing.T, p programs) {
 			v.Sending = append(v.Sending, file.text)
 		}
 	}
-	b.write("skipped.txt", skipping)
-	v.Skipping = b.run(words("file-transfer skipped.txt --batch skipped --on-error=skip")...).Code == 0
 	if !r.before(t, preview03) {
 		b.writeInvoices("first.xlsx", 4711)
 		b.expect(0, "", workbookRun+"first.xlsx")
@@ -163,7 +161,7 @@ type corpusFile struct {
 	flags string // give the release's reading, which this version does not choose by itself
 }
 
-// advisedFlags are what the refusals of some files advise, for a batch of the last release.
+// advisedFlags are what the refusals of some files advise, for a batch of 0.10.0.
 var advisedFlags = map[string]string{
 	"payments/seller-buyer.csv": "--columns from=C,to=B,amount=D",
 	"payments/haben-soll.csv":   "--columns from=B,to=A",
@@ -177,7 +175,7 @@ func (r release) corpusFile(t *testing.T, name string) corpusFile {
 	now, changed := corpusExceptions(t)[name]
 	switch {
 	case !changed:
-	case r == lastRelease(t) && advisedFlags[name] != "":
+	case r == release010 && advisedFlags[name] != "":
 		file.flags = advisedFlags[name]
 	case path.Dir(name) == "accounts":
 		file.facts = now

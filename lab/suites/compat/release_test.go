@@ -54,12 +54,13 @@ type release string
 
 // Releases that tests name.
 const (
-	first     release = "2b3a65b" // 0.1.0
-	release02 release = "8c4924e"
-	preview03 release = "718673a"
-	release03 release = "4514a13"
-	release05 release = "97e20a1"
-	release07 release = "ffe1d50"
+	first      release = "2b3a65b" // 0.1.0
+	release02  release = "8c4924e"
+	preview03  release = "718673a"
+	release03  release = "4514a13"
+	release05  release = "97e20a1"
+	release07  release = "ffe1d50"
+	release010 release = "97364a0"
 )
 
 // releases returns all releases, oldest first.

@@ -10,8 +10,8 @@ import (
 
 var imageFlag = flag.String("image", "", "test this archive from packaging/oci.sh instead of building one")
 
-// lastRelease is the commit of 0.10.0, from which the guide's test upgrades.
-const lastRelease = "97364a0b"
+// lastRelease is the commit of 0.11.0, from which the guide's test upgrades.
+const lastRelease = "416ee980"
 
 // What buildReleases has made, as the tests see it in the cluster.
 const (

@@ -31,6 +31,8 @@ def _class(name: str, cls: type) -> Iterator[str]:
     for member, value in inspect.getmembers(cls):
         if member.startswith("_") and not member.endswith("__"):
             continue
+        if member == "__annotate_func__":  # added by the interpreter
+            continue
         if inspect.isfunction(value):
             yield from _function(f"{name}.{member}", value)
         elif isinstance(value, property):

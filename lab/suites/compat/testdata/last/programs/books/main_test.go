@@ -12,7 +12,7 @@ import (
 // HTTP API needs no token.
 func TestTemporaryBank(t *testing.T) {
 	bank, url := raftbanktest.New(t)
-	if n := len(must(bank.Status(ctx)).Shards); n != 2 {
+	if n := len(must(bank.Audit(ctx)).Shards); n != 2 {
 		t.Errorf("the bank has %d clusters, want 2", n)
 	}
 	if trial := must(bank.Books().TrialBalance(ctx, client.ReportQuery{})); len(trial.Currencies) > 0 {

@@ -34,8 +34,6 @@ func main() {
 	s.reports()
 	erased := must(s.Erase(ctx, client.Erasure{Accounts: []api.Account{s.wallet, 1}}))
 	fmt.Println("erased", erased.Operations, erased.WithMetadata)
-	storage := must(s.CheckStorage(ctx, func(client.StorageCheck) {}))
-	fmt.Println("storage", storage.OK, len(storage.Servers), storage.Servers[0].Result)
 }
 
 func must[T any](v T, err error) T {

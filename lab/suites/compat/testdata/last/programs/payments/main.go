@@ -1,5 +1,4 @@
-// This program pays, refunds, reads and operates a bank. Its arguments are the addresses of servers,
-// and a directory for a backup.
+// This program pays, refunds, reads and operates a bank. Its first argument has the addresses of servers.
 package main
 
 import (
@@ -24,6 +23,7 @@ func main() {
 	refunds(bank)
 	reads(bank)
 	operate(bank)
+	retries(bank)
 }
 
 func must[T any](v T, err error) T {
@@ -67,7 +67,7 @@ func transfers(bank *client.Client) {
 func shop(bank *client.Client) {
 	ana := must(bank.OpenAccount(ctx, client.Opening{Name: "ana:eur", Currency: "EUR", CreditLine: client.Units(5)}))
 	shop := must(bank.OpenAccount(ctx, client.Opening{Name: "shop:eur", Currency: "EUR"}))
-	fmt.Println("found", must(bank.Find(ctx, "ana:eur")) == ana, bank.NameOf(ctx, shop))
+	fmt.Println("found", must(bank.Find(ctx, "ana:eur")) == ana, must(bank.NameOf(ctx, shop)))
 	must(bank.Transfer(ctx, client.Transfer{From: client.World, To: ana, Amount: client.Units(5000)}))
 	must(bank.Transfer(ctx, client.Transfer{
 		From: ana, To: shop, Amount: client.Units(1250), Note: client.Note{Reference: "Order 1"},

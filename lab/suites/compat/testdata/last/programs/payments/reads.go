@@ -10,7 +10,7 @@ import (
 // reads queries accounts, holds, statements and events.
 func reads(bank *client.Client) {
 	mia, books := must(bank.Find(ctx, "mia:eur")), must(bank.Find(ctx, "books:eur"))
-	err := bank.ChangeAccount(ctx, mia, client.Settings{CreditLine: client.Units(7), State: client.AccountNoCredits, Metadata: &client.Metadata{"tier": "gold"}})
+	err := bank.ChangeAccount(ctx, mia, client.Settings{CreditLine: new(client.Units(7)), State: client.AccountNoCredits, Metadata: &client.Metadata{"tier": "gold"}})
 	info := must(bank.Describe(ctx, mia))[0]
 	fmt.Println("account", err, info.Number() == mia, info.Name, info.State, info.Balance, info.Held, info.CreditLine, info.Metadata.Map())
 	changes, _, err := bank.AccountChanges(ctx, mia, client.ChangesQuery{})
@@ -33,7 +33,7 @@ func reads(bank *client.Client) {
 
 	opened := must(bank.EventsOf(ctx, client.EventQuery{Types: []client.EventType{client.EventAccountOpened}}))
 	fmt.Println("events", len(must(bank.Events(ctx, "")).Events) > 0, opened.Events[0].Type, opened.Events[0].Account.Currency)
-	fmt.Println("erased", must(bank.EraseMetadata(ctx, mia)), must(bank.EraseText(ctx, must(client.TextID("transfer", "mia", "order-2")))))
+	fmt.Println("erased", must(bank.EraseMetadata(ctx, mia)), must(bank.Erase(ctx, client.Erasure{IDs: []client.ID{must(client.TextID("transfer", "mia", "order-2"))}})).Unknown)
 
 	all := must(bank.Transfer(ctx, client.Transfer{From: 5, To: 25, All: true}))
 	tally := must(bank.TransferMany(ctx, []client.Transfer{{From: 6, To: 7, Amount: client.Units(1)}, {From: 8, To: 9, Amount: client.Units(1)}}))
