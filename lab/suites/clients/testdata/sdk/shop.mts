@@ -32,9 +32,9 @@ function failure(error: unknown, signal: AbortSignal | undefined): object {
   return { outcome: error === signal?.reason ? "unsent" : String(error) };
 }
 
-async function handle(order: Order): Promise<string> {
+async function handle(order: Order, payer: Promise<{ name?: string }>): Promise<string> {
   const [part] = order.parts;
-  const { name: account } = await bank.getAccount(part.from);
+  const { name: account } = await payer;
   const signal = order.timeout ? AbortSignal.timeout(Math.ceil(1000 * order.timeout)) : undefined;
   const client = order.impostor ? impostor : bank;
   const answer = await client.transfer(order.id, { parts: [{ ...part, amount: BigInt(part.amount) }] }, { signal }).then(
@@ -45,4 +45,8 @@ async function handle(order: Order): Promise<string> {
 }
 
 const orders = JSON.parse(readFileSync(ORDERS, "utf8")) as Order[];
-writeFileSync(ANSWERS, (await Promise.all(orders.map(handle))).join(""));
+const begun = orders.map((order) => ({ order, payer: bank.getAccount(order.parts[0].from) }));
+// Only calls in one turn of the event loop are combined, and the accounts may arrive one by one.
+if (combineTransfers) await Promise.all(begun.map(({ payer }) => payer));
+const answers = await Promise.all(begun.map(({ order, payer }) => handle(order, payer)));
+writeFileSync(ANSWERS, answers.join(""));
