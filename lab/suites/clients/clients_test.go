@@ -180,6 +180,7 @@ func fuzz(t *testing.T, w workspace, b bank) {
 	b.must(t, "PUT", "/v1/holds/booking-12",
 		`{"from":"user-42:eur","to":"hotel:eur","amount":"8000","expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`)
 	b.must(t, "PUT", "/v1/transfers/order-4711:1", `{"parts":[{"from":"user-42:eur","to":"shop:eur","amount":"1250"}],"reference":"Order 4711"}`)
+	b.must(t, "PUT", "/v1/books/time-zone", `{"time_zone":"UTC"}`) // closing the books needs it
 	for range 7 {
 		b.must(t, "POST", "/v1/audits", "")
 	}
