@@ -177,7 +177,7 @@ func (c *memoryConn) Receive() (wire.Message, error) {
 	}
 }
 
-func (c *memoryConn) Guard(transport.Redial) bool { return false }
+func (c *memoryConn) Guard(transport.Redial, func(bool)) bool { return false }
 
 func (c *memoryConn) Close() error {
 	c.once.Do(func() { close(c.closed) })

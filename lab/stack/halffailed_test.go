@@ -71,7 +71,7 @@ func TestClientServerNamesTheLeaderThatItCannotReach(t *testing.T) {
 
 		// The status does not claim that the cluster has no leader.
 		status := front.send(request{token: b.admin, method: "GET", path: "/v1/status"})
-		require.Contains(t, status.Problems, fmt.Sprintf("the leader of C1 is server %d, but this client cannot reach it", leader))
+		require.Contains(t, status.Problems, fmt.Sprintf("the leader of C1 is server %d, but it has not answered this client", leader))
 	})
 }
 

@@ -2,11 +2,15 @@ package stack
 
 import (
 	"net/http"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/network/keys"
 	"raftbank/lab/fixtures/memnet"
@@ -139,5 +143,55 @@ func TestCutOffLeaderDoesNotVouchForATokenAfterAFollowerHasStalled(t *testing.T)
 		}
 		_, err := front.client.Verify(stolen)
 		require.Error(t, err)
+	})
+}
+
+// failedIDChecks sends a payment within C1 and one within C2 every 170 ms, for five seconds. Those
+// within C1 come from new clients, like commands. It returns the errors of their id checks.
+func (b *bank) failedIDChecks() []string {
+	const payments = 30
+	errs := make([]error, payments)
+	var payers sync.WaitGroup
+	for i := range payments {
+		payers.Go(func() { b.fronts[0].pay(2, 2) })
+		payers.Go(func() {
+			c := b.connect(operatorNode, clienthook.Hook{}, client.Options{Token: b.admin})
+			defer c.Close()
+			_, errs[i] = c.Transfer(b.t.Context(), client.Transfer{ID: client.NewID(), From: client.Account(i + 1), To: 1000, Amount: client.Units(1)})
+		})
+		pass(170 * time.Millisecond)
+	}
+	payers.Wait()
+	var texts []string
+	for _, err := range errs {
+		if err != nil {
+			texts = append(texts, err.Error())
+		}
+	}
+	return texts
+}
+
+func TestErrorsNameASlowCluster(t *testing.T) {
+	withBank(t, 2, func(t *testing.T, b *bank) {
+		b.setSyncTime(2*time.Second, b.serversOf(2)...)
+		failures := b.failedIDChecks()
+		require.Contains(t, strings.Join(failures, "\n"), "C2 is slow")
+		for _, text := range failures { // the slow disks can also cause an election
+			require.Regexp(t, `C2 (is slow|has no leader \(3 of 3 servers answer\))`, text)
+		}
+	})
+}
+
+func TestErrorsDoNotCallAClusterSlowThatIsCutOff(t *testing.T) {
+	withBank(t, 2, func(t *testing.T, b *bank) {
+		// The connections stay open, and have answered pings until now.
+		front := b.fronts[0]
+		requireStatus(t, http.StatusOK, front.pay(1, 2))
+		for _, server := range b.serversOf(2) {
+			b.network.Cut(front.node, server)
+		}
+		r := front.pay(1, 1)
+		require.Contains(t, r.Detail, "cannot check whether the id is in use")
+		require.NotContains(t, r.Detail, "slow")
 	})
 }

@@ -43,7 +43,7 @@ type Link interface {
 	// Receive returns the next message.
 	Receive() (wire.Message, error)
 	// Guard has the connection replaced if it hangs; see transport.Conn.Guard.
-	Guard(transport.Redial) (replaced bool)
+	Guard(redial transport.Redial, answers func(bool)) (replaced bool)
 	// Close ends the connection; a waiting Receive returns.
 	Close() error
 }

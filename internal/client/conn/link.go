@@ -92,15 +92,16 @@ func (c *Conn) use(k *link) (replacement *link) {
 // nil.
 func (c *Conn) guard(k *link) *link {
 	var next *link
-	replaced := k.conn.Guard(func(ctx context.Context) (discard func()) {
+	redial := func(ctx context.Context) (discard func()) {
 		server, cluster, _ := c.Latest().Topology.Server(k.server)
 		next = &link{server: k.server, replaces: k}
 		if _, err := c.connect(ctx, next, server, cluster.Shard); err != nil {
 			return nil
 		}
 		return func() { next.conn.Close() }
-	})
-	if !replaced {
+	}
+	answers := func(yes bool) { c.post(event{kind: eventPings, link: k, answersPings: yes}) }
+	if !k.conn.Guard(redial, answers) {
 		return nil
 	}
 	return next

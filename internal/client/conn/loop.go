@@ -28,6 +28,7 @@ const (
 	eventAbandon
 	eventUp
 	eventDown
+	eventPings
 	eventMessage
 	eventTable
 	eventWatch
@@ -36,13 +37,14 @@ const (
 
 // event is one input of the loop.
 type event struct {
-	kind    eventKind
-	call    *Call
-	link    *link
-	message wire.Message
-	err     error
-	cause   route.Cause // set for eventDown
-	table   *txn.Table  // set for eventTable
+	kind         eventKind
+	call         *Call
+	link         *link
+	message      wire.Message
+	err          error
+	answersPings bool
+	cause        route.Cause // set for eventDown
+	table        *txn.Table  // set for eventTable
 }
 
 // loop owns the engine's driver, and implements session.Host for it. All input reaches it through
@@ -176,6 +178,8 @@ func (l *loop) step(e *event) {
 		if e.cause == route.CauseOther {
 			l.seekTable(e.link.server)
 		}
+	case eventPings:
+		l.driver.Pings(e.link.server, e.link, e.answersPings)
 	case eventTable:
 		l.adopt(*e.table)
 	case eventWatch:

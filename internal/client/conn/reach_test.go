@@ -57,9 +57,9 @@ func (b *movedBank) dial(ctx context.Context, addr string) (Link, wire.HelloRepl
 // addressLink answers every request with its text.
 type addressLink string
 
-func (addressLink) Send(...wire.Message) error  { return nil }
-func (addressLink) Guard(transport.Redial) bool { return false }
-func (addressLink) Close() error                { return nil }
+func (addressLink) Send(...wire.Message) error              { return nil }
+func (addressLink) Guard(transport.Redial, func(bool)) bool { return false }
+func (addressLink) Close() error                            { return nil }
 func (l addressLink) Receive() (wire.Message, error) {
 	return &wire.Reply{Status: wire.StatusOK, Body: []byte(l)}, nil
 }

@@ -2,6 +2,7 @@ package route
 
 import (
 	"fmt"
+	"slices"
 
 	"raftbank/internal/core/shard"
 )
@@ -31,6 +32,13 @@ func MemoryFull(id shard.ID) string {
 	return fmt.Sprintf("%s has no memory for more accounts or holds: raise the memory limit of its servers or add a cluster, and then retry", id)
 }
 
+// Slow is the message for a cluster that is reachable, but has not answered a request.
+func Slow(id shard.ID) string { return slow(id.String()) }
+
+func slow(name string) string {
+	return name + " is slow: it is reachable, but has not answered in time"
+}
+
 // permanent reports whether connecting again cannot help.
 func (c Cause) permanent() bool {
 	return c == CauseOtherConfiguration || c == CauseOtherBank || c == CauseUnauthorised || c == CauseOldServer
@@ -39,19 +47,23 @@ func (c Cause) permanent() bool {
 // Explain returns why the cluster does not answer, as a cause and as a message for the user.
 func (c *Cluster) Explain() (Cause, string) {
 	id := c.config.Shard
-	var up, responding int
+	var up, responding, pinged int
 	var incompatible *Server
 	for _, s := range c.servers {
 		if s.up {
 			up++
 		}
-		if s.responds() {
+		if s.reachable() {
 			responding++
+		}
+		if s.answersPings {
+			pinged++
 		}
 		if s.linkCause.permanent() {
 			incompatible = s
 		}
 	}
+	electing := c.doubtful && c.refusals > 0
 	switch {
 	case up == 0 && incompatible != nil:
 		return incompatible.linkCause, incompatible.linkError
@@ -64,10 +76,12 @@ func (c *Cluster) Explain() (Cause, string) {
 		return CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
 	case c.refusal != "":
 		return CauseOther, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
-	case c.doubtful && c.refusals > 0 && responding <= len(c.servers)/2:
+	case pinged > len(c.servers)/2 && (!electing || slices.ContainsFunc(c.servers, (*Server).slow)):
+		return CauseOther, Slow(id)
+	case electing && responding <= len(c.servers)/2:
 		return CauseOther, fmt.Sprintf("this client reaches no leader of %s, and only %d of its %d servers: the others are down, or cut off from this machine",
 			id, responding, len(c.servers))
-	case c.doubtful && c.refusals > 0:
+	case electing:
 		return CauseOther, fmt.Sprintf("%s has no leader (%d of %d servers answer)", id, responding, len(c.servers))
 	}
 	return CauseOther, fmt.Sprintf("%s did not answer in time (%d of %d servers connected)", id, up, len(c.servers))
@@ -81,6 +95,8 @@ func (s *Server) Explain() (Cause, string) {
 		return s.linkCause, s.linkError
 	case s.up && s.refusal != "":
 		return CauseOther, name + " " + s.refusal
+	case s.answersPings:
+		return CauseOther, slow(name)
 	case s.up:
 		return CauseOther, name + " did not answer in time"
 	case s.linkError == "":

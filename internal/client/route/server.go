@@ -24,6 +24,7 @@ type Server struct {
 	failures     uint64 // failed attempts and lost connections since the last message
 	heardTick    uint64
 	suspectUntil uint64 // other servers are preferred before this tick
+	answersPings bool   // which it does outside its event loop, and so also while it waits for its disk
 
 	linkError string // why the last connection ended
 	linkCause Cause
@@ -67,6 +68,7 @@ func (s *Server) Up(now uint64) {
 func (s *Server) Down(now uint64, cause Cause, reason string) {
 	s.dialFailed = !s.up
 	s.up = false
+	s.answersPings = false
 	s.connecting = false
 	s.linkError = reason
 	s.linkCause = cause
@@ -113,6 +115,12 @@ func (s *Server) Suspect(untilTick uint64) {
 
 func (s *Server) suspected(now uint64) bool { return now < s.suspectUntil }
 
-// responds reports whether the server is connected, and has sent a message since it was last
-// suspected.
-func (s *Server) responds() bool { return s.up && s.suspectUntil == 0 }
+// SetAnswersPings reports whether the server answers pings. That only explains its silence.
+func (s *Server) SetAnswersPings(yes bool) { s.answersPings = yes }
+
+// reachable reports whether the server is connected, and answers pings or has sent a message since it
+// was last suspected.
+func (s *Server) reachable() bool { return s.up && (s.answersPings || s.suspectUntil == 0) }
+
+// slow reports whether the server answers pings, but has left a request unanswered.
+func (s *Server) slow() bool { return s.answersPings && s.suspectUntil != 0 }

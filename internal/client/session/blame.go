@@ -79,7 +79,7 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 func (e *Engine) blameCheck(silent *cluster) (shard.ID, route.Cause, string) {
 	id, cause, detail := e.blameCluster(silent.id)
 	if e.isWorking(silent) && !silent.route.Rejects() {
-		cause, detail = route.CauseOther, fmt.Sprintf("%s has not answered in time", id)
+		cause, detail = route.CauseOther, route.Slow(id)
 	}
 	return id, cause, "cannot check whether the id is in use: " + detail
 }

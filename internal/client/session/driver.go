@@ -61,6 +61,13 @@ func (d *Driver[L, C]) Up(id shard.ServerID, l L) {
 	}
 }
 
+// Pings reports whether a connection answers pings.
+func (d *Driver[L, C]) Pings(id shard.ServerID, l L, answered bool) {
+	if d.links[id] == l {
+		d.servers[id].SetAnswersPings(answered)
+	}
+}
+
 // Down reports that a connection has ended or could not be established. The cause is
 // route.CauseOther unless connecting again cannot help.
 func (d *Driver[L, C]) Down(id shard.ServerID, l L, cause route.Cause, why string) {

@@ -53,7 +53,7 @@ func (l *link) Receive() (wire.Message, error) {
 	}
 }
 
-func (l *link) Guard(transport.Redial) bool { return false }
+func (l *link) Guard(transport.Redial, func(bool)) bool { return false }
 
 func (l *link) Close() error {
 	l.once.Do(func() { close(l.closed) })

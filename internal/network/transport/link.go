@@ -206,7 +206,7 @@ func (l *link) guard(c *Conn, addr string) *greeting {
 			return nil
 		}
 		return func() { next.nc.Close() }
-	})
+	}, func(bool) {})
 	if !replaced {
 		return nil
 	}

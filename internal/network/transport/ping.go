@@ -72,14 +72,17 @@ type Redial func(ctx context.Context) (discard func())
 // still silent when a replacement is ready, Guard closes it and returns true. Otherwise Guard
 // discards every replacement, and returns false once the connection is closed. Another goroutine
 // must keep calling Receive.
-func (c *Conn) Guard(redial Redial) (replaced bool) {
+//
+// Guard calls answers with true when the connection begins to answer pings, and with false when it
+// stops.
+func (c *Conn) Guard(redial Redial, answers func(bool)) (replaced bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	suspected := make(chan struct{})
 	var pinging sync.WaitGroup
 	defer pinging.Wait()
 	pinging.Go(func() {
 		defer cancel()
-		c.keepPinging(suspected)
+		c.keepPinging(suspected, answers)
 	})
 	for {
 		select {
@@ -115,12 +118,13 @@ func (c *Conn) ping() { _ = c.Send(&wire.Ping{}) }
 
 // keepPinging pings until the connection is closed, and signals each check that finds it a suspect.
 // It counts checks rather than time, so a pause of this process is not mistaken for silence.
-func (c *Conn) keepPinging(suspected chan<- struct{}) {
+func (c *Conn) keepPinging(suspected chan<- struct{}, answers func(bool)) {
 	p := &c.pings
 	timer := time.NewTimer(untilMultiple(pingInterval))
 	defer timer.Stop()
 	var silence time.Duration
 	var receivedBefore int64 // bytes that had arrived when the silence began
+	answeredBefore := false
 	for {
 		c.ping()
 		select {
@@ -131,7 +135,12 @@ func (c *Conn) keepPinging(suspected chan<- struct{}) {
 		timer.Reset(untilMultiple(pingInterval))
 		received := p.received.Load()
 		faultInjected := c.delayNow() > 0
-		if p.ponged.Swap(false) || received-receivedBefore >= backlogBytes || faultInjected {
+		answered := p.ponged.Swap(false) || received-receivedBefore >= backlogBytes
+		if answered != answeredBefore {
+			answers(answered)
+			answeredBefore = answered
+		}
+		if answered || faultInjected {
 			silence, receivedBefore = 0, received
 			p.silentSince.Store(nil)
 			continue

@@ -78,7 +78,7 @@ func (n linked) guardedClient(t *testing.T) (*Conn, <-chan bool) {
 			}
 			next.Close()
 			return func() {}
-		})
+		}, func(bool) {})
 	}()
 	go func() {
 		defer c.Close()

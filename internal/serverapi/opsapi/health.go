@@ -33,7 +33,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 		switch {
 		case c.Leader != nil:
 		case c.UnreachedLeader() != 0:
-			problems = append(problems, fmt.Sprintf("the leader of %s is server %d, but this client cannot reach it", c.Cluster, c.UnreachedLeader()))
+			problems = append(problems, fmt.Sprintf("the leader of %s is server %d, but it has not answered this client", c.Cluster, c.UnreachedLeader()))
 		case c.Last == "0": // a split left it without founding accounts
 			problems = append(problems, fmt.Sprintf("%s has no leader: its accounts cannot be used", c.Cluster))
 		default:
