@@ -105,13 +105,13 @@ func (l *lists) trim() {
 	}
 }
 
-// factor returns by how much the windows grow. They get their size again for each tick of the round
-// trip, so that distance does not limit the rate of lists.
+// factor returns by how much the windows grow. They get their size once for each tick of the round
+// trip, so that distance does not limit the rate of lists. Even the shortest trip can span one tick.
 func (l *lists) factor() int {
 	if len(l.tripTicks) == 0 {
 		return 1
 	}
-	return int(min(1+slices.Min(l.tripTicks), maxWindowFactor))
+	return int(min(max(slices.Min(l.tripTicks), 1), maxWindowFactor))
 }
 
 // addTrip records how long a probe has taken.

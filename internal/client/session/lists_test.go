@@ -172,13 +172,21 @@ func TestWindowFollowsTheRoundTrip(t *testing.T) {
 	l.tripTicks = 8
 	l.askLists(100)
 	l.run(tripEveryTicks - 1)
-	require.Len(t, l.sent, 9*testWindow)
+	require.Len(t, l.sent, 8*testWindow)
 
 	// One short round trip shows that the leader was only slow.
 	l.tripTicks = 0
 	l.run(2)
 	l.answer(0)
-	require.Len(t, l.sent, 9*testWindow)
+	require.Len(t, l.sent, 8*testWindow)
+}
+
+func TestWindowDoesNotGrowForATripThatSpansOneTick(t *testing.T) {
+	l := newLister()
+	l.tripTicks = 1
+	l.askLists(100)
+	l.run(tripEveryTicks - 1)
+	require.Len(t, l.sent, testWindow)
 }
 
 // askFor starts some lists of one reader.
