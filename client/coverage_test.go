@@ -27,7 +27,7 @@ func (x laggingIndex) Search(a *ledger.Archive, q *serverapi.SearchQuery, named 
 
 func (x laggingIndex) Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.PaymentTotals {
 	if time.Now().Before(x.until) {
-		return &serverapi.PaymentTotals{Behind: true, ByType: true}
+		return &serverapi.PaymentTotals{Behind: true}
 	}
 	return x.SearchIndex.Totals(a, q)
 }

@@ -89,7 +89,7 @@ func (b Books) datedPage(ctx context.Context, s shard.ID, q serverapi.ReportQuer
 	if !errors.Is(err, ErrRefused) {
 		return page, err
 	}
-	// A leader refuses a time that is not final after a brief wait, and one of 0.10.0 does not wait.
+	// A leader refuses a time that is not final after a brief wait.
 	if _, err := b.awaitFinal(ctx, []shard.ID{s}, q.KnownNs); err != nil {
 		return page, err
 	}

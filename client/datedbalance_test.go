@@ -110,7 +110,7 @@ func TestDatedReadOfACustomerTakesTwoRounds(t *testing.T) {
 func TestDatedBalanceHasAPaymentThatIsStillPrepared(t *testing.T) {
 	for name, edit := range map[string]func(*wire.QueryRequest){
 		"the leader waits": func(*wire.QueryRequest) {},
-		"a leader of 0.10.0 does not wait": func(q *wire.QueryRequest) {
+		"the leader refuses the first request": func(q *wire.QueryRequest) {
 			if q.Kind == query.Dated.Number {
 				q.Cursor, q.Names = "", nil
 			}

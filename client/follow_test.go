@@ -113,12 +113,12 @@ func TestFirstCallAfterSplit(t *testing.T) {
 			infos, err := c.Describe(ctx, 1, 9, 11)
 			return len(infos), err
 		}},
-		{"audit", "true 200 C3 50", func(ctx context.Context, c *Client) (any, error) {
+		{"audit", "true 200 C3 5", func(ctx context.Context, c *Client) (any, error) {
 			a, err := c.Audit(ctx)
 			if a.Error != nil {
 				return nil, a.Error
 			}
-			return fmt.Sprint(*a.OK, " ", a.Total, " ", a.Shards[2].Cluster, " ", a.Shards[2].Opened), err
+			return fmt.Sprint(*a.OK, " ", a.Total, " ", a.Shards[2].Cluster, " ", a.Shards[2].Accounts), err
 		}},
 		{"status", "C3 6-10", func(ctx context.Context, c *Client) (any, error) {
 			s, err := c.inspector().Status(ctx)

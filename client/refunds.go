@@ -194,7 +194,7 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 		return nil, refusedRefund(ReasonNoPayment, noPaymentText)
 	case !page.RefundOf.IsZero():
 		return nil, refusedRefund(ReasonNotRefundable, "a refund cannot be refunded; send a new payment instead")
-	case page.Refusal != "" && !found[0].identifyingAccount().OfBank():
+	case page.Refusal != "":
 		return nil, refusedRefund(ReasonNotRefundable, notRefundableText)
 	case !slices.ContainsFunc(pages, func(p serverapi.Refunds) bool { return p.State == string(Committed) && samePayment(page, &p) }):
 		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}

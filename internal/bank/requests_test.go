@@ -22,15 +22,12 @@ func (m market) countQueries(kind wire.QueryKind) *atomic.Int64 {
 	return count
 }
 
-// imitateOldServers removes from all requests what servers up to 0.9.0 ignore.
-func (m market) imitateOldServers() {
+// separateRefunds makes the servers leave the refunds out of their answers about payments.
+func (m market) separateRefunds() {
 	m.served.Intercept(func(request wire.Message) {
 		if q, ok := request.(*wire.QueryRequest); ok && q.Kind == query.Transfer.Number {
 			q.Limit = 0
 			q.Names = nil
-		}
-		if read, ok := request.(*wire.BalanceRequest); ok && read.WantsMetadata() {
-			read.Accounts[1]-- // to them it is any account that does not exist
 		}
 	})
 }
@@ -57,8 +54,8 @@ func TestLookupOfAPaymentIncludesItsRefunds(t *testing.T) {
 				require.NoError(t, err)
 			}
 
-			// Old servers are asked for the refunds separately, which also finishes the payment.
-			m.imitateOldServers()
+			// A separate query for the refunds also finishes the payment.
+			m.separateRefunds()
 			_, err := m.Payment(t.Context(), operator, key)
 			require.NoError(t, err)
 			want, err := m.Payment(t.Context(), c.who, key)
@@ -90,17 +87,11 @@ func TestBalanceIncludesTheMetadata(t *testing.T) {
 			account, err := m.client.OpenAccount(t.Context(), o)
 			require.NoError(t, err)
 
-			// Old servers are asked for the metadata separately.
-			m.imitateOldServers()
-			want, err := m.Accounts(operator).Get(t.Context(), account)
-			require.NoError(t, err)
-			require.Equal(t, o.Metadata, want.Metadata)
-			require.Equal(t, o.MaxBalance != nil, want.MaxBalance == "500")
-
 			queries := m.countQueries(query.Accounts.Number)
 			got, err := m.Accounts(operator).Get(t.Context(), account)
 			require.NoError(t, err)
-			require.Equal(t, want, got)
+			require.Equal(t, o.Metadata, got.Metadata)
+			require.Equal(t, o.MaxBalance != nil, got.MaxBalance == "500")
 			require.Zero(t, queries.Load())
 		})
 	}

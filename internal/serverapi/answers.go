@@ -25,7 +25,7 @@ type Lookup struct {
 	ShardTransfer
 	// Refunds is what a query for the payment's refunds would answer. It is set only on request,
 	// and only if the payment has committed on this shard and has no refunds here, not even prepared
-	// ones. That query then has nothing to settle. Servers up to 0.9.0 never set it.
+	// ones. That query then has nothing to settle.
 	Refunds *Refunds `json:"refunds,omitempty"`
 }
 
@@ -74,7 +74,6 @@ type Accounts struct {
 	// the same position expressed as a ledger.ClosingRank, which stays valid after a split.
 	NextRank uint64 `json:"next_rank,omitempty"`
 	// NoBareOwner, in a list with the prefix "owner:", confirms that no account has the name "owner".
-	// Servers up to 0.9.0 never set it.
 	NoBareOwner bool `json:"no_bare_owner,omitempty"`
 }
 
@@ -94,8 +93,7 @@ type Identities struct {
 type Holds struct {
 	Holds []Hold `json:"holds"`
 	Next  uint64 `json:"next,omitempty"` // the next page has the holds below this row; 0 on the last page
-	// TimeNs is the time of the cluster's newest entry. Clients up to 0.10.0 extend no hold
-	// without it.
+	// TimeNs is the time of the cluster's newest entry.
 	TimeNs int64 `json:"time_ns,omitempty"`
 
 	// The following fields are set only for a query with both an id and a limit. Released clients

@@ -108,7 +108,7 @@ func paymentLayout(c *coder, p *Payment) {
 func searchPageLayout(c *coder, p *SearchPage) {
 	number(c, &p.Next)
 	c.texts(&p.Bank)
-	c.flags(&p.Behind, &p.Declined, &p.Actor, &p.DeclinedTransfers)
+	c.flags(&p.Behind, new(bool), new(bool), new(bool)) // three flags are no longer used
 	nullableList(c, &p.Hits, searchHitLayout)
 }
 

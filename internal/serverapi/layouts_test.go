@@ -111,7 +111,7 @@ func TestCompactAnswersKeepTheirLayout(t *testing.T) {
 		"Lookup":     "5f0581e7b7030173",
 		"Accounts":   "4e67038357f7bb8f",
 		"DatedPage":  "438efce06aae126d",
-		"SearchPage": "b20fe9a7f172ff51",
+		"SearchPage": "c5724401e4673af8",
 	}
 	forEachAnswer(t, func(t *testing.T, a compactAnswer) {
 		bodies := a.Encode(Compact)

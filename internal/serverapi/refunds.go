@@ -9,8 +9,7 @@ type Refunds struct {
 	Level        uint32 `json:"level"` // the shard's format level
 	State        string `json:"state"` // of the payment on this shard: none, prepared, committed or aborted
 	Participants []int  `json:"participants,omitempty"`
-	// Refusal is "not_refundable" if the id names something that cannot be refunded. Servers up to
-	// 0.10.0 also set it for a payment with only company parts, which can be refunded.
+	// Refusal is "not_refundable" if the id names something that cannot be refunded.
 	Refusal  string `json:"refusal,omitempty"`
 	RefundOf api.ID `json:"refund_of,omitzero"` // set if the id names a refund
 	Exchange bool   `json:"exchange,omitempty"` // the payment can only be reversed whole

@@ -245,14 +245,14 @@ func (f *file) typeSpecs() (specs []*ast.TypeSpec) {
 	return specs
 }
 
-// jsonName returns the name in a field's tag, or "" if the field has none, is not encoded or is deprecated.
+// jsonName returns the name in a field's tag, or "" if the field has none or is not encoded.
 func jsonName(f *ast.Field) string {
 	if f.Tag == nil {
 		return ""
 	}
 	tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`"))
 	name, _, _ := strings.Cut(tag.Get("json"), ",")
-	if name == "-" || tag.Get("deprecated") != "" {
+	if name == "-" {
 		return ""
 	}
 	return name

@@ -218,4 +218,4 @@ func ServerNames(ns []int) string {
 // OldServersHint is the advice for a bank with servers that the handshake refuses. While only some are
 // upgraded, each client reaches only some clusters, and an old one can pay a reused id twice.
 const OldServersHint = "do not upgrade them one at a time: stop the whole bank and upgrade all its servers, " +
-	"as docs/releases/README.md describes. Until then, use the client of their release"
+	"or go through 0.11.0, as docs/releases/README.md describes. Until then, use the client of their release"

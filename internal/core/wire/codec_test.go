@@ -329,7 +329,7 @@ func FuzzDecode(f *testing.F) {
 		seeds = append(seeds, sample(typ), messages[typ].empty())
 	}
 	for _, m := range seeds {
-		f.Add(frameVersion(m, CurrentProtocol)-BaseVersion, uint8(m.kind()), Append(nil, m)[HeaderBytes:])
+		f.Add(frameVersion(m)-BaseVersion, uint8(m.kind()), Append(nil, m)[HeaderBytes:])
 	}
 	f.Fuzz(func(t *testing.T, newer, typ uint8, payload []byte) {
 		version := BaseVersion + newer%(TicketsVersion-BaseVersion+1)

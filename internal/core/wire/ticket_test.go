@@ -22,16 +22,13 @@ func samples10() (with, without []Message) {
 }
 
 func TestTicketsInFrames(t *testing.T) {
-	with, without := samples10()
-	for i, m := range with {
+	with, _ := samples10()
+	for _, m := range with {
 		frame := Append(nil, m)
 		got, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
 		require.NoError(t, err)
 		require.EqualValues(t, TicketsVersion, frame[prefixBytes])
 		require.Equal(t, m, got)
-
-		// The last release gets the frame that it has always got.
-		require.Equal(t, Append(nil, without[i]), AppendFor(nil, m, protocolUpTo10))
 	}
 }
 

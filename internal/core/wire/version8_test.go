@@ -34,7 +34,7 @@ func samples8() []Message {
 func TestGoldenVersion8(t *testing.T) {
 	var got strings.Builder
 	for _, m := range samples8() {
-		require.EqualValues(t, Version, frameVersion(m, CurrentProtocol), "%+v", m)
+		require.EqualValues(t, Version, frameVersion(m), "%+v", m)
 		fmt.Fprintf(&got, "%s\n%s", m.kind(), hex.Dump(Append(nil, m)))
 	}
 	checkGolden(t, "testdata/golden8.txt", &got)

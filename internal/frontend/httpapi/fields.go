@@ -222,11 +222,6 @@ var fieldRules = map[string]fieldRule{
 	"Audit.error":       {doc: "Present if the books do not balance."},
 
 	"ClusterAudit.accounts":             {doc: "How many accounts the cluster has."},
-	"ClusterAudit.total":                {doc: "What the cluster's customers hold in the currency of the founding accounts.", pattern: signedForm},
-	"ClusterAudit.opened":               {doc: "What the cluster's founding accounts were created with.", pattern: signedForm},
-	"ClusterAudit.posted":               {doc: "The share of total that is posted to accounts.", pattern: signedForm},
-	"ClusterAudit.in":                   {doc: "The credits in total that were in progress between clusters.", pattern: signedForm},
-	"ClusterAudit.out":                  {doc: "The debits in total that were in progress between clusters.", pattern: signedForm},
 	"ClusterAudit.accounts_by_currency": {doc: "How many accounts the cluster has in each currency. The empty key is the bank's unnamed currency."},
 	"ClusterAudit.cut_index":            {doc: "The index in the cluster's Raft log at which the audit was taken."},
 	"ClusterAudit.book_time_ns":         {doc: "The time that the cluster gives new entries, in Unix nanoseconds. Backups record it."},

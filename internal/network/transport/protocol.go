@@ -6,10 +6,10 @@ import "errors"
 // reply to a request: an old client takes BAD_REQUEST for a final refusal of its payment, or for a
 // reason to fall back.
 
-// ErrOldServer reports a server whose protocol is too old. Such a server ignores filters that it
-// does not know, so its answers would be wrong.
-var ErrOldServer = errors.New("the server runs raftbank 0.7.0 or older, which this release cannot work with")
+// ErrOldServer reports a server whose protocol is too old. Such a server checks no tickets,
+// so two payments with one id could both commit.
+var ErrOldServer = errors.New("the server runs raftbank 0.10.0 or older, which this release cannot work with")
 
 // oldProgram is the refusal that a client or peer gets if its protocol is too old.
-const oldProgram = "this program is raftbank 0.7.0 or older, which the bank no longer accepts: " +
+const oldProgram = "this program is raftbank 0.10.0 or older, which the bank no longer accepts: " +
 	"upgrade it to the release of the bank's servers, or rebuild it with that release's Go client"

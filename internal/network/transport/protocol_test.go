@@ -2,7 +2,6 @@ package transport
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/hex"
 	"net"
 	"os"
@@ -17,7 +16,7 @@ import (
 )
 
 // admitted says for each release of testdata/handshakes.txt whether this one works with it.
-var admitted = map[string]bool{"0.2.0": false, "0.5.0": false, "0.7.0": false, "0.8.0": true, "0.10.0": true}
+var admitted = map[string]bool{"0.2.0": false, "0.5.0": false, "0.7.0": false, "0.8.0": false, "0.10.0": false, "0.11.0": true}
 
 // recorded returns the first frame of a release's client, peer or server.
 func recorded(t *testing.T, release, side string) []byte {
@@ -108,59 +107,9 @@ func TestOldServersAreRefused(t *testing.T) {
 	}
 }
 
-func TestPeersOfAdmittedReleasesAreNotRefused(t *testing.T) {
-	for _, release := range []string{"0.8.0", "0.10.0"} {
-		h, err := expect[*wire.Hello](bufio.NewReader(bytes.NewReader(recorded(t, release, "peer"))))
-		require.NoError(t, err)
-		require.Equal(t, wire.MinProtocol, h.Protocol(), release)
-	}
-}
-
-// A later release can refuse 0.10.0 only if this one differs from it in every direction.
-func TestBothSidesStateTheirProtocol(t *testing.T) {
-	// A server states it in its reply.
-	reply := replyTo(t, start(t, 1, nil), recorded(t, "0.10.0", "client"))
-	require.Equal(t, wire.CurrentProtocol, reply.Protocol())
-
-	// A client states it in its Hello, and sees that 0.10.0 has a lower one.
-	addr, hellos := replayServer(t, recorded(t, "0.10.0", "server"))
-	c, released, err := Dial(t.Context(), addr, wire.Hello{})
-	require.NoError(t, err)
-	c.Close()
-	require.Equal(t, wire.CurrentProtocol, (<-hellos).Protocol())
-	require.Less(t, released.Protocol(), wire.CurrentProtocol)
-
-	// So does a peer.
-	start(t, 2, func(o *Options) { o.Peers = []shard.Server{{ID: 1, Addr: addr}} })
-	require.Equal(t, wire.CurrentProtocol, (<-hellos).Protocol())
-}
-
-// A client of 0.10.0 would close the connection at a frame with a ticket.
-func TestOnlyCurrentClientsGetTickets(t *testing.T) {
-	ticket := wire.Ticket{Term: 7, Count: 1}
-	for name, c := range map[string]struct {
-		hello []byte
-		want  wire.Ticket
-	}{
-		"current": {wire.Append(nil, clientHello()), ticket},
-		"0.10.0":  {recorded(t, "0.10.0", "client"), wire.Ticket{}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := start(t, 1, nil)
-			nc, err := net.Dial("tcp", s.Addr())
-			require.NoError(t, err)
-			defer nc.Close()
-			_, err = nc.Write(wire.Append(c.hello, &wire.StatusRequest{}))
-			require.NoError(t, err)
-			r := bufio.NewReader(nc)
-			_, err = expect[*wire.HelloReply](r)
-			require.NoError(t, err)
-
-			s.Send(Envelope{Conn: s.in.next(t).conn, Message: &wire.Reply{Ticket: ticket}})
-
-			reply, err := expect[*wire.Reply](r)
-			require.NoError(t, err)
-			require.Equal(t, c.want, reply.Ticket)
-		})
+func TestOldPeersAreRefused(t *testing.T) {
+	for release, ok := range admitted {
+		reply := replyTo(t, start(t, 2, nil), recorded(t, release, "peer"))
+		require.Equal(t, !ok, strings.Contains(reply.Refuse, "upgrade it"), "%s: %s", release, reply.Refuse)
 	}
 }

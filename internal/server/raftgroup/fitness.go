@@ -36,8 +36,7 @@ const (
 	// maxFitLag is the number of committed entries that a fit server may still have to store, and
 	// also the number that it may still have to apply.
 	maxFitLag = 256
-	// restingReport is the report of a server that is unfit only because it rests. It is negative as
-	// an int64, which 0.10.0 reads as not fit.
+	// restingReport is the report of a server that is unfit only because it rests.
 	restingReport uint64 = 1 << 63
 )
 

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/shard"
 	"raftbank/lab/fixtures/skip"
@@ -188,15 +187,4 @@ func TestSlowBlockCausesAtMostThreeHandoversInTenMinutes(t *testing.T) {
 		require.Positive(t, handovers, "period %d", period)
 		require.LessOrEqual(t, handovers, 3, "period %d", period)
 	}
-}
-
-func TestRelease010ReadsARestingFollowerAsUnfit(t *testing.T) {
-	c, _ := afterStallOfAllDisks(t)
-	m := &raftpb.Message{Type: new(raftpb.MsgHeartbeatResp)}
-	c.members[c.leader()%3+1].addFitReport(m)
-	require.NotZero(t, m.GetRejectHint())
-
-	// This is how 0.10.0 reads a report.
-	fit := int64(m.GetRejectHint()) > 0
-	require.False(t, fit)
 }

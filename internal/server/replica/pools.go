@@ -9,7 +9,7 @@ import (
 type poolID uint8
 
 const (
-	// idCheckPool has id checks. Clients up to 0.8.0 take a late one for "no hit", and pay twice.
+	// idCheckPool has id checks, for which every payment with a caller's id waits.
 	idCheckPool poolID = iota
 	// oldIDPool has the ids of payments, and of other requests that name transfers.
 	oldIDPool

@@ -110,7 +110,7 @@ func (s *Status) oldServerError() *api.Error {
 		return nil
 	}
 	return &api.Error{Code: api.CodeUsage, Cause: api.CauseOldServer, Phase: "upgrade", Hint: shard.OldServersHint,
-		Message: fmt.Sprintf("raftbank 0.7.0 or older runs on %s, and this release cannot work with it", shard.ServerNames(old))}
+		Message: fmt.Sprintf("raftbank 0.10.0 or older runs on %s, and this release cannot work with it", shard.ServerNames(old))}
 }
 
 func (u *Upgrade) add(s *ServerStatus) {

@@ -14,8 +14,7 @@ type Window struct {
 const ShortPageLines = 64
 
 const (
-	// listWindow keeps the three lists of a home screen below the 64 that a server up to 0.9.0 queues
-	// for a connection.
+	// listWindow keeps a server busy, and leaves the other lists where they can be dropped.
 	listWindow = 20
 	// longPageWindow is enough for the two workers that build long pages.
 	longPageWindow = 8

@@ -12,7 +12,7 @@ import (
 	"raftbank/lab/fixtures/clitest"
 )
 
-// A rolling upgrade from 0.7.0 would let each client reach only some clusters, so no command may
+// A rolling upgrade from 0.10.0 would let each client reach only some clusters, so no command may
 // advise it, or report the old servers as merely down.
 func TestOldServersAreNamedWithTheirRemedy(t *testing.T) {
 	for name, old := range map[string][]shard.ServerID{
@@ -26,7 +26,7 @@ func TestOldServersAreNamedWithTheirRemedy(t *testing.T) {
 					b := clitest.NewMemBank(t, clitest.TooOld(old...))
 					code, _, errs := clitest.Run(b, "", nil, strings.Fields(command)...)
 					require.Equal(t, exit.Usage, code, errs)
-					require.Contains(t, errs, "0.7.0 or older runs on "+name)
+					require.Contains(t, errs, "0.10.0 or older runs on "+name)
 					require.Contains(t, errs, "stop the whole bank")
 					require.NotContains(t, errs, "start the newer raftbank")
 				})

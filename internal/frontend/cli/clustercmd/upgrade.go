@@ -19,9 +19,9 @@ import (
 // NewUpgradeCmd builds the command upgrade.
 func NewUpgradeCmd(a *app.App) *cobra.Command {
 	cmd := a.NewCommand("upgrade", "Show server versions and the next step of an upgrade",
-		"First replace every client of 0.8.0 or older: commands, client servers, webhooks and Go programs.\n\n"+
-			"Servers of 0.8.0 or later can run together with this version, so the bank stays available during a rolling "+
-			"upgrade. Stop an older bank for its upgrade; docs/releases/README.md has the steps.\n\n"+
+		"First replace every client of 0.10.0 or older: commands, client servers, webhooks and Go programs.\n\n"+
+			"Servers of 0.11.0 can run together with this version, so the bank stays available during a rolling "+
+			"upgrade. Stop an older bank for its upgrade, or go through 0.11.0; docs/releases/README.md has the steps.\n\n"+
 			"In a rolling upgrade, stop one server and start the new version on the same data directory. When \"raftbank status\" "+
 			"shows it as a follower, continue with the next server. Then restart the client servers, which work with "+
 			"both versions. Finally, run \"raftbank upgrade finish\".\n\n"+

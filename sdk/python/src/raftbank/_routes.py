@@ -219,7 +219,7 @@ AMOUNTS: dict[str, dict[str, str | list[str]]] = {
     "ChangedAccount": {"credit_line": [], "max_balance": []},
     "ClosingBalance": {"balance": [], "credit_line": [], "max_balance": []},
     "ClosingBalancePage": {"accounts": "ClosingBalance"},
-    "ClusterAudit": {"in": [], "opened": [], "out": [], "posted": [], "total": [], "totals": "CurrencyTotal"},
+    "ClusterAudit": {"totals": "CurrencyTotal"},
     "ClusterPastAudit": {"totals": "PastTotal"},
     "CurrencyTotal": {"bank": [], "customers": [], "in": [], "out": []},
     "DatedBalance": {"balance": [], "balances": []},

@@ -1129,46 +1129,33 @@ class ClosingBalancePage(TypedDict):
     next: NotRequired[str]
 
 
-ClusterAudit = TypedDict(
-    "ClusterAudit",
-    {
-        # How many accounts the cluster has.
-        "accounts": int,
-        # How many accounts the cluster has in each currency. The empty key is the bank's unnamed
-        # currency.
-        "accounts_by_currency": NotRequired[dict[str, int]],
-        # The time that the cluster gives new entries, in Unix nanoseconds. Backups record it.
-        "book_time_ns": NotRequired[int],
-        # The cluster's name, such as C1.
-        "cluster": str,
-        # The index in the cluster's Raft log at which the audit was taken.
-        "cut_index": int,
-        # How many rows the cluster's history had at that index.
-        "cut_rows": int,
-        # The credits in total that were in progress between clusters.
-        "in": NotRequired[int],
-        # How many of cut_rows the cluster has in common with the one from which it was split.
-        "inherited_rows": NotRequired[int],
-        # What the cluster's founding accounts were created with.
-        "opened": NotRequired[int],
-        # The debits in total that were in progress between clusters.
-        "out": NotRequired[int],
-        # The share of total that is posted to accounts.
-        "posted": NotRequired[int],
-        # The server's number.
-        "server": int,
-        # The cluster's number.
-        "shard": int,
-        # What the cluster's customers hold in the currency of the founding accounts.
-        "total": NotRequired[int],
-        # The totals by currency.
-        "totals": list[CurrencyTotal],
-        # How many cross-cluster transfers were in progress at the time of the audit. The totals
-        # include them.
-        "unfinished": int,
-    },
-)
-"""One cluster's share of an audit."""
+class ClusterAudit(TypedDict):
+    """One cluster's share of an audit."""
+
+    # How many accounts the cluster has.
+    accounts: int
+    # How many accounts the cluster has in each currency. The empty key is the bank's unnamed
+    # currency.
+    accounts_by_currency: NotRequired[dict[str, int]]
+    # The time that the cluster gives new entries, in Unix nanoseconds. Backups record it.
+    book_time_ns: NotRequired[int]
+    # The cluster's name, such as C1.
+    cluster: str
+    # The index in the cluster's Raft log at which the audit was taken.
+    cut_index: int
+    # How many rows the cluster's history had at that index.
+    cut_rows: int
+    # How many of cut_rows the cluster has in common with the one from which it was split.
+    inherited_rows: NotRequired[int]
+    # The server's number.
+    server: int
+    # The cluster's number.
+    shard: int
+    # The totals by currency.
+    totals: list[CurrencyTotal]
+    # How many cross-cluster transfers were in progress at the time of the audit. The totals
+    # include them.
+    unfinished: int
 
 
 class SplitStatus(TypedDict):

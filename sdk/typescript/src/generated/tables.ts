@@ -81,7 +81,7 @@ export const shapes: Record<string, Shape> = {
   ClosePeriodRequest: {"required":["through"],"fields":{}},
   ClosingBalance: {"required":["account","balance","state"],"fields":{"balance":[],"credit_line":[],"max_balance":[]}},
   ClosingBalancePage: {"required":["accounts"],"fields":{"accounts":"ClosingBalance"}},
-  ClusterAudit: {"required":["shard","cluster","server","accounts","totals","unfinished","cut_index","cut_rows"],"fields":{"book_time_ns":[],"in":[],"opened":[],"out":[],"posted":[],"total":[],"totals":"CurrencyTotal"}},
+  ClusterAudit: {"required":["shard","cluster","server","accounts","totals","unfinished","cut_index","cut_rows"],"fields":{"book_time_ns":[],"totals":"CurrencyTotal"}},
   ClusterCapacity: {"required":["shard","cluster","accounts","transfers_per_second","disk_bytes"],"fields":{}},
   ClusterList: {"required":["placement_version","clusters"],"fields":{"clusters":"ClusterCapacity","forecast":"Forecast"}},
   ClusterPastAudit: {"required":["shard","cluster","totals"],"fields":{"totals":"PastTotal"}},

@@ -622,30 +622,10 @@ interface components {
              */
             cut_rows: number;
             /**
-             * @deprecated
-             * @description The credits in total that were in progress between clusters.
-             */
-            in?: (bigint);
-            /**
              * Format: int64
              * @description How many of cut_rows the cluster has in common with the one from which it was split.
              */
             inherited_rows?: number;
-            /**
-             * @deprecated
-             * @description What the cluster's founding accounts were created with.
-             */
-            opened?: (bigint);
-            /**
-             * @deprecated
-             * @description The debits in total that were in progress between clusters.
-             */
-            out?: (bigint);
-            /**
-             * @deprecated
-             * @description The share of total that is posted to accounts.
-             */
-            posted?: (bigint);
             /**
              * Format: int64
              * @description The server's number.
@@ -656,11 +636,6 @@ interface components {
              * @description The cluster's number.
              */
             shard: number;
-            /**
-             * @deprecated
-             * @description What the cluster's customers hold in the currency of the founding accounts.
-             */
-            total?: (bigint);
             /** @description The totals by currency. */
             totals: components["schemas"]["CurrencyTotal"][];
             /**
