@@ -13,7 +13,7 @@ import (
 // smallFiles has a copy of every file that went through Dir.Read or Dir.Write, so that a running
 // server can verify it and write it again.
 type smallFiles struct {
-	// mu guards copies. It is also held while a file is in use, so that a repair never undoes a write.
+	// mu guards copies. It is also held while a file is written, so that a repair never undoes a write.
 	mu     sync.Mutex
 	copies map[string]smallFile // by name
 }
@@ -22,13 +22,21 @@ type smallFile struct {
 	magic    Magic
 	body     []byte
 	required bool
+	version  uint64 // rises with every Read and Write
 }
 
 func (s *smallFiles) remember(name string, magic Magic, body []byte) {
 	if s.copies == nil {
 		s.copies = map[string]smallFile{}
 	}
-	s.copies[name] = smallFile{magic: magic, body: bytes.Clone(body), required: s.copies[name].required}
+	old := s.copies[name]
+	s.copies[name] = smallFile{magic: magic, body: bytes.Clone(body), required: old.required, version: old.version + 1}
+}
+
+func (s *smallFiles) snapshot() map[string]smallFile {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.copies)
 }
 
 // Require makes DamagedFiles report the named small file if it goes missing. The file must have
@@ -53,10 +61,12 @@ func (d *Dir) Forget(name string) {
 // reads them through fsys, which may bypass a cache. Any goroutine may call it. It returns only I/O
 // errors that do not indicate damage.
 func (d *Dir) DamagedFiles(fsys vfs.FS) (names []string, err error) {
-	d.small.mu.Lock()
-	defer d.small.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(d.small.copies)) {
-		err := d.verify(fsys, name)
+	files := d.small.snapshot() // a read that hangs must not keep the event loop from writing
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		err := d.verify(fsys, name, files[name])
+		if err != nil && d.small.snapshot()[name].version != files[name].version {
+			continue // it has just been written, possibly with another magic
+		}
 		if IsDamage(err) {
 			names = append(names, name)
 		} else if err != nil {
@@ -66,8 +76,7 @@ func (d *Dir) DamagedFiles(fsys vfs.FS) (names []string, err error) {
 	return names, nil
 }
 
-func (d *Dir) verify(fsys vfs.FS, name string) error {
-	f := d.small.copies[name]
+func (d *Dir) verify(fsys vfs.FS, name string, f smallFile) error {
 	id, _, err := readHeaderFile(fsys, d.File(name), f.magic)
 	switch {
 	case isNotExist(err) && !f.required:
@@ -84,12 +93,12 @@ func (d *Dir) verify(fsys vfs.FS, name string) error {
 func (d *Dir) Rewrite(name string) error {
 	d.small.mu.Lock()
 	defer d.small.mu.Unlock()
-	if err := d.verify(d.fs, identityName); errors.Is(err, ErrForeignDir) {
-		return err
-	}
-	if err := d.verify(d.fs, name); !IsDamage(err) || errors.Is(err, ErrForeignDir) {
+	if err := d.verify(d.fs, identityName, d.small.copies[identityName]); errors.Is(err, ErrForeignDir) {
 		return err
 	}
 	f := d.small.copies[name]
+	if err := d.verify(d.fs, name, f); !IsDamage(err) || errors.Is(err, ErrForeignDir) {
+		return err
+	}
 	return WriteAtomic(d.fs, d.File(name), d.Header(f.magic, f.body))
 }

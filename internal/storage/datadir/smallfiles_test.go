@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 )
 
@@ -50,4 +51,25 @@ func TestRewriteLeavesRemovedAndForeignFiles(t *testing.T) {
 
 	overwrite(t, d.fs, d.File(alarmName), appendHeader(nil, alarmMagic, Identity{Server: 9}, nil))
 	require.ErrorIs(t, d.Rewrite(alarmName), ErrForeignDir, "another server's file")
+}
+
+// The event loop writes ERASING, with either of two magics, while the scrub reads the small files.
+func TestWriteDoesNotWaitForACheck(t *testing.T) {
+	d := mustDir(t, vfs.NewMem())
+	require.NoError(t, d.Write("NEW", "RBANKOLD", nil))
+	writes := 0
+	hanging := errorfs.Wrap(d.fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpOpen && op.Path == d.File("NEW") {
+			require.True(t, d.small.mu.TryLock(), "the check holds the lock while it reads")
+			d.small.mu.Unlock()
+			require.NoError(t, d.Write("NEW", "RBANKNEW", nil))
+			writes++
+		}
+		return nil
+	}))
+
+	damaged, err := d.DamagedFiles(hanging)
+	require.NoError(t, err)
+	require.Empty(t, damaged)
+	require.Equal(t, 1, writes)
 }
