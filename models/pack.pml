@@ -11,7 +11,7 @@
  * copy, and repeats ERASING if the file has the form for which that was written.
  *
  * Checked: after each start and each erasure, the block can be read. Once an erasure has returned, no file has the text.
- * Left out: readers, which a lock excludes from the rename and from writes; several blocks; the checkpoint that covers the file.
+ * Left out: readers, which change no block; several blocks; the checkpoint that covers the file.
  *
  * Faulty: -DBUG_NOSYNC    the copy is renamed before it is synced
  *         -DBUG_NOCANCEL  an erasure does not cancel the packer

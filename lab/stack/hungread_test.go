@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
@@ -98,6 +99,56 @@ func TestLeaderWithoutAFitFollowerOnlyReportsAHungRead(t *testing.T) {
 		require.Len(t, b.diskWarnings(), 3)
 		requireStatus(t, http.StatusOK, b.fronts[0].pay(1, 1))
 	})
+}
+
+func TestChangesAndPaymentsGoOnBesideAHungRead(t *testing.T) {
+	for name, change := range map[string]func(*testing.T, *bank, client.Account, client.ID){
+		"erasure": func(t *testing.T, b *bank, _ client.Account, paid client.ID) {
+			q := request{token: b.admin, method: "DELETE", path: fmt.Sprintf("/v1/transfers/%s/text", paid)}
+			requireStatus(t, http.StatusOK, b.fronts[1].send(q))
+		},
+		"change of metadata": func(t *testing.T, b *bank, account client.Account, _ client.ID) {
+			changed := client.Settings{Version: 1, State: client.AccountOpen, Metadata: &client.Metadata{"name": "Grace"}}
+			require.NoError(t, b.operator.ChangeAccount(t.Context(), account, changed))
+		},
+		"repair": func(t *testing.T, b *bank, _ client.Account, paid client.ID) {
+			b.damageFirstBlock(b.leader(1))
+			q := request{token: b.admin, method: "GET", path: "/v1/transfers/" + paid.String()}
+			requireStatus(t, http.StatusOK, b.fronts[1].insist(q, commitLimit))
+			status, err := b.operator.Status(t.Context())
+			require.NoError(t, err)
+			require.EqualValues(t, 1, status.Shards[0].Servers[b.leader(1)-1].Counters["history_blocks_repaired"])
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withBank(t, 1, func(t *testing.T, b *bank) {
+				account, err := b.operator.OpenAccount(t.Context(), client.Opening{Name: "ada", Metadata: &client.Metadata{"name": "Ada"}})
+				require.NoError(t, err)
+				paid := client.Transfer{ID: client.NewID(), From: 1, To: 2, Amount: client.Units(1), Note: client.Note{Reference: "invoice"}}
+				_, err = b.operator.Transfer(t.Context(), paid)
+				require.NoError(t, err)
+
+				// A read hangs on every server, so no handover helps.
+				b.setBadOffset(b.ageWithBadBlock(), b.serversOf(1)...)
+				defer b.setBadOffset(0, b.serversOf(1)...)
+				defer b.fronts[0].keepRetryingBadBlock()()
+				pass(20 * time.Second)
+
+				change(t, b, account, paid.ID)
+				requireStatus(t, http.StatusOK, b.fronts[1].pay(1, 1))
+				require.Len(t, b.diskWarnings(), 3)
+			})
+		})
+	}
+}
+
+// damageFirstBlock overwrites the beginning of a server's history.
+func (b *bank) damageFirstBlock(node memnet.Node) {
+	f, err := b.servers[node].disk.OpenReadWrite(dataDir+"/state/history-0000000000.seg", vfs.WriteCategoryUnspecified)
+	require.NoError(b.t, err)
+	defer f.Close()
+	_, err = f.WriteAt([]byte("damage"), 4096)
+	require.NoError(b.t, err)
 }
 
 func TestSaturatedDiskCausesNoHandover(t *testing.T) {

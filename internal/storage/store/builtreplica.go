@@ -92,7 +92,7 @@ func (r *builtReplica) appendPacked(runs []packedRun) error {
 		if err != nil {
 			return fmt.Errorf("create %s: %w", name, err)
 		}
-		h.files = append(h.files, &historyFile{packed: f, closed: true})
+		h.files = append(h.files, newHistoryFile(f, true))
 		r.packedSize = extentOffset(h.fileBlocks)
 	}
 	if err := r.writePacked(number, runs); err != nil {
@@ -104,7 +104,7 @@ func (r *builtReplica) appendPacked(runs []packedRun) error {
 // writePacked writes blocks to a packed file. If they fill it, it also makes the file durable.
 func (r *builtReplica) writePacked(number uint64, runs []packedRun) error {
 	h := r.store.history
-	f := h.files[number].packed
+	f := h.files[number]
 	first := h.rows / blockRows
 	end := r.sealRuns(runs, first)
 	if _, err := f.WriteAt(r.extents, extentOffset(first%h.fileBlocks)); err != nil {

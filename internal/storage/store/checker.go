@@ -76,14 +76,14 @@ func (c *Checker) Check(position uint64, blocks int) (Checked, error) {
 func (c *Checker) uncache(first, end uint64) {
 	const largestPageGroup = 2 << 20
 	h := c.from
-	h.rewriting.RLock()
-	defer h.rewriting.RUnlock()
-	f, in := h.files[first/h.fileBlocks], first%h.fileBlocks
+	f := h.files[first/h.fileBlocks].acquire()
+	defer f.release()
+	in := first % h.fileBlocks
 	switch {
-	case f.packed == nil:
+	case !f.packed:
 		dropCache(f, (int64(in+end-first)*historyBlock/largestPageGroup+1)*largestPageGroup)
 	case in == 0:
-		dropCache(f.packed, 1<<40)
+		dropCache(f, 1<<40)
 	}
 }
 
@@ -91,11 +91,10 @@ func (c *Checker) uncache(first, end uint64) {
 // opened, so a header of another file or directory is damage too.
 func (c *Checker) checkHeader(file uint64) (repaired bool, err error) {
 	h := c.from
-	h.rewriting.RLock() // only against a replacement of the file: no other reader looks at the header
-	defer h.rewriting.RUnlock()
-	f := h.files[file]
-	header, err := h.readHeader(f.current(), file)
-	if err == nil && header.capacity == h.fileBlocks && header.packed == (f.packed != nil) {
+	f := h.files[file].acquire()
+	defer f.release()
+	header, err := h.readHeader(f, file)
+	if err == nil && header.capacity == h.fileBlocks && header.packed == f.packed {
 		return false, nil
 	}
 	invalid := errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrForeignDir)

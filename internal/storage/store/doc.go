@@ -14,6 +14,8 @@
 //     durable.
 //   - After a restart, rows beyond the checkpoint's end are ignored. Replaying the log writes them
 //     again.
+//   - No other goroutine holds a lock while it reads the disk, so a read that hangs there delays
+//     neither the Store's goroutine nor packing. See historyFile and blockChecks.
 //
 // The package makes no decisions about money. It only stores what the ledger gives it.
 //
@@ -106,6 +108,7 @@
 // a file of another server is datadir.ErrForeignDir.
 //
 //	damage.go         the error, and the set of known damage
+//	blockcheck.go     records and clears damage while erasures and repairs overwrite blocks
 //	pebblefiles.go    verifies the manifest and the options of the table
 //	pebbledamage.go   keeps a damaged table in service
 //	checker.go        verifies the files on another goroutine

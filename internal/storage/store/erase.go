@@ -89,10 +89,11 @@ func (h *History) erasePlain(blocks []byte) error {
 // writeInPlace overwrites blocks of plain files and makes them durable. blocks is in the format of
 // ERASING.
 func (h *History) writeInPlace(blocks []byte) error {
-	h.rewriting.Lock()
-	defer h.rewriting.Unlock()
+	h.checks.mu.Lock()
+	defer h.checks.mu.Unlock()
 	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
 		n := binary.LittleEndian.Uint64(blocks)
+		h.checks.cancel(n, n+1)
 		f := h.files[n/h.fileBlocks]
 		_, err := f.WriteAt(blocks[8:erasingSize], int64(1+n%h.fileBlocks)*historyBlock)
 		if err == nil {

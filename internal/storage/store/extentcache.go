@@ -30,10 +30,9 @@ type extentPage struct {
 // loadByCachedExtent tries to read block n of a packed file, and reports whether it has succeeded.
 // It leaves all failures to load, which records the damage.
 func (h *History) loadByCachedExtent(n uint64, block []byte) bool {
-	h.rewriting.RLock()
-	defer h.rewriting.RUnlock()
-	f := h.files[n/h.fileBlocks].packed
-	if f == nil || h.damage.overlaps(blockRange(n, n+1)) {
+	f := h.files[n/h.fileBlocks].acquire()
+	defer f.release()
+	if !f.packed || h.damage.overlaps(blockRange(n, n+1)) {
 		return false
 	}
 	first := n - n%h.fileBlocks%pageExtents

@@ -25,8 +25,8 @@ func snapshotRow(h *History, position uint64) []byte { return h.Snapshot().Raw(n
 func TestSnapshotReadsAPackedBlockWithOneCall(t *testing.T) {
 	r := newPackRun(t, vfs.NewMem())
 	r.packAll()
-	file := &countedFile{File: r.h.files[1].packed}
-	r.h.files[1].packed = file
+	file := &countedFile{File: r.h.files[1].current().File}
+	r.h.files[1].current().File = file
 
 	for block := range uint64(packFileBlocks) {
 		position := packFileRows + block*blockRows
@@ -66,8 +66,8 @@ func TestApplyReadsNoExtentThatASnapshotHasCached(t *testing.T) {
 	r.packAll()
 	snapshotRow(r.h, packFileRows)
 	clear(r.h.cache)
-	file := &countedFile{File: r.h.files[1].packed}
-	r.h.files[1].packed = file
+	file := &countedFile{File: r.h.files[1].current().File}
+	r.h.files[1].current().File = file
 
 	r.h.Raw(nil, packFileRows, 1)
 	require.Equal(t, 1, file.reads)

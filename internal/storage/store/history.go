@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -58,18 +57,14 @@ type History struct {
 	files []*historyFile // by number
 	// synced is the number of files at the last call of takeUnsynced. All but the last of those
 	// were full then, and need no further sync.
-	synced  int
-	cache   []cachedBlock // direct-mapped: block n can only be at n % len(cache)
-	written uint64        // bytes written since the history was opened
-	// rewriting keeps snapshots from reading a block while an erasure overwrites it, or while its
-	// file is replaced.
-	rewriting *sync.RWMutex
-	rewrites  uint64   // counts erasures and repairs, after which copies of blocks are outdated
-	packing   *packJob // the job in progress, or nil
-	// damage is shared with readers. They update it while they hold rewriting, so what they found
-	// before a repair is never recorded after it.
-	damage *damageSet
-	reads  *ReadWatch // shared with readers; may be nil
+	synced   int
+	cache    []cachedBlock // direct-mapped: block n can only be at n % len(cache)
+	written  uint64        // bytes written since the history was opened
+	rewrites uint64        // counts erasures and repairs, after which copies of blocks are outdated
+	packing  *packJob      // the job in progress, or nil
+	damage   *damageSet    // shared with readers
+	checks   *blockChecks  // shared with readers
+	reads    *ReadWatch    // shared with readers; may be nil
 	// openErasure is the position of an erase row whose text EraseText has not erased yet, or 0.
 	openErasure uint64
 	start       *startReads // nil in a reader
@@ -123,7 +118,8 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	h := &History{
 		fs: d.FS(), path: path, dir: d, seed: d.Identity().Seed(), rows: end.rows, fileBlocks: max(1, uint64(o.HistoryBytes)/historyBlock),
 		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
-		rewriting: new(sync.RWMutex), damage: new(damageSet), start: new(startReads), extentCache: new(extentCache),
+		damage: new(damageSet), checks: &blockChecks{open: map[*History]uint64{}},
+		start: new(startReads), extentCache: new(extentCache),
 	}
 	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
 		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
@@ -157,9 +153,7 @@ func (h *History) fullFiles(rows uint64) uint64 { return rows / blockRows / h.fi
 
 // isPacked reports whether file n exists and is packed.
 func (h *History) isPacked(n uint64) bool {
-	h.rewriting.RLock()
-	defer h.rewriting.RUnlock()
-	return n < uint64(len(h.files)) && h.files[n].packed != nil
+	return n < uint64(len(h.files)) && h.files[n].current().packed
 }
 
 // removeFilesPastEnd removes the files that are entirely beyond the end of the history. They are
@@ -278,7 +272,7 @@ func (h *History) create(n uint64) error {
 	if err != nil {
 		return fmt.Errorf("create %s: %w", name, err)
 	}
-	h.files = append(h.files, &historyFile{File: f})
+	h.files = append(h.files, newHistoryFile(f, false))
 	if _, err := f.WriteAt(h.encodeHeader(n, fileHeader{capacity: h.fileBlocks}), 0); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
@@ -386,16 +380,16 @@ func (h *History) load(n uint64, data []byte) error {
 // loadIntact is load, but continues after a damaged block, and returns the error of each. It updates
 // the known damage.
 func (h *History) loadIntact(n uint64, data []byte) (damaged []error, err error) {
-	h.rewriting.RLock()
-	defer h.rewriting.RUnlock()
-	if err := h.loadRun(n, data); !isHistoryDamage(err) {
-		return nil, err
+	if !h.damage.overlaps(blockRange(n, n+uint64(len(data)/historyBlock))) {
+		if err := h.loadRun(n, data); !isHistoryDamage(err) {
+			return nil, err
+		}
 	}
-	// A failed read of several blocks does not say which ones are at fault.
+	// A failed read of several blocks does not say which ones are at fault, and an erasure may have
+	// torn it.
 	for ; len(data) > 0; data, n = data[historyBlock:], n+1 {
-		err := h.loadRun(n, data[:historyBlock])
+		err := h.checkBlock(n, data[:historyBlock])
 		if isHistoryDamage(err) {
-			h.damage.add(blockRange(n, n+1))
 			damaged = append(damaged, err)
 		} else if err != nil {
 			return nil, err
@@ -404,17 +398,14 @@ func (h *History) loadIntact(n uint64, data []byte) (damaged []error, err error)
 	return damaged, nil
 }
 
-// loadRun reads blocks in whichever form their file has. The caller holds rewriting.
-func (h *History) loadRun(n uint64, data []byte) (err error) {
-	if f := h.files[n/h.fileBlocks]; f.packed != nil {
-		err = h.loadPacked(f.packed, n, data)
-	} else {
-		err = h.loadPlain(f, n, data)
+// loadRun reads blocks in whichever form their file has.
+func (h *History) loadRun(n uint64, data []byte) error {
+	f := h.files[n/h.fileBlocks].acquire()
+	defer f.release()
+	if f.packed {
+		return h.loadPacked(f, n, data)
 	}
-	if err == nil {
-		h.damage.remove(blockRange(n, n+uint64(len(data)/historyBlock)))
-	}
-	return err
+	return h.loadPlain(f, n, data)
 }
 
 // loadPlain is load for a plain file.

@@ -4,9 +4,9 @@ import "raftbank/internal/storage/datadir"
 
 // checkLinked fails if a file was deleted or replaced, which reads of its descriptor do not show.
 func (h *History) checkLinked(file uint64) error {
-	h.rewriting.RLock()
-	defer h.rewriting.RUnlock()
-	if name := h.fileName(file); h.dir.Unlinked(name, h.files[file].current()) {
+	f := h.files[file].acquire()
+	defer f.release()
+	if name := h.fileName(file); h.dir.Unlinked(name, f) && !f.outgoing.Load() {
 		return historyGone(h.dir, name)
 	}
 	return nil

@@ -43,3 +43,38 @@ func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
 	require.Error(t, err)
 	require.True(t, strings.HasPrefix(err.Error(), "data directory "), err.Error())
 }
+
+// renamingFS calls renamed before a rename returns.
+type renamingFS struct {
+	vfs.FS
+	renamed func()
+}
+
+func (f *renamingFS) Rename(from, to string) error {
+	defer f.renamed()
+	return f.FS.Rename(from, to)
+}
+
+func TestFileThatIsBeingReplacedIsNotGone(t *testing.T) {
+	disk := &renamingFS{FS: vfs.Default, renamed: func() {}}
+	r := newPackRunIn(t, disk, t.TempDir())
+	defer r.h.dir.Close()
+	defer r.h.Close()
+	s := &Store{dir: r.h.dir, history: r.h}
+	watch := s.dir.Watch()
+	renames := 0
+	check := func() {
+		require.Empty(t, watch.Check(s.Files()[1:]))
+		require.Zero(t, checkAll(t, r.h).Damaged)
+	}
+
+	// The name already leads to the packed file, and readers still get the plain one.
+	check()
+	disk.renamed = func() {
+		renames++
+		check()
+	}
+	r.packAll()
+	require.Equal(t, packFullFiles, renames)
+	check()
+}

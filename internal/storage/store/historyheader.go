@@ -70,14 +70,15 @@ func (h *History) readHeader(f vfs.File, n uint64) (fileHeader, error) {
 
 // repairHeader writes the header of file n again. It shares no sector with a block or an extent.
 func (h *History) repairHeader(n uint64) error {
-	f := h.files[n].current()
+	f := h.files[n].acquire()
+	defer f.release()
 	info, err := f.Stat()
 	if err == nil {
-		header := fileHeader{capacity: h.fileBlocks, packed: h.files[n].packed != nil, size: info.Size()}
+		header := fileHeader{capacity: h.fileBlocks, packed: f.packed, size: info.Size()}
 		_, err = f.WriteAt(h.encodeHeader(n, header), 0)
 	}
 	if err == nil {
-		err = f.SyncData()
+		err = h.files[n].SyncData()
 	}
 	if err != nil {
 		return h.repairError(n, err)

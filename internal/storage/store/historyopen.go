@@ -104,7 +104,7 @@ func (h *History) open(n, blocks uint64) error {
 	if err != nil {
 		return fmt.Errorf("open %s: %w", name, err)
 	}
-	h.files = append(h.files, &historyFile{File: f})
+	h.files = append(h.files, newHistoryFile(f, false))
 	if errors.Is(statErr, fs.ErrNotExist) {
 		if err := datadir.SyncDir(h.fs, h.path); err != nil {
 			return err
@@ -123,7 +123,7 @@ func (h *History) open(n, blocks uint64) error {
 	case header.packed && blocks < h.fileBlocks:
 		return datadir.Damaged(name, "is packed, but the checkpoint ends within it")
 	case header.packed:
-		h.files[n] = &historyFile{packed: f, closed: true}
+		h.files[n] = newHistoryFile(f, true)
 	default:
 		header.size = int64(1+blocks) * historyBlock
 	}

@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
@@ -31,6 +29,7 @@ const (
 // packRun is a durable history of text rows, with a packer that runs on the test's goroutine.
 type packRun struct {
 	t      testing.TB
+	path   string // of the data directory
 	h      *History
 	packer packer
 	rows   [][]byte // as they were written
@@ -40,8 +39,10 @@ type packRun struct {
 
 // newPackRun writes the history. Texts are random, so compression leaves them readable. In each block,
 // row 2 repeats row 0, so that the block grows when row 0 is erased.
-func newPackRun(t testing.TB, fs vfs.FS) *packRun {
-	r := &packRun{t: t}
+func newPackRun(t testing.TB, fs vfs.FS) *packRun { return newPackRunIn(t, fs, testDir) }
+
+func newPackRunIn(t testing.TB, fs vfs.FS, path string) *packRun {
+	r := &packRun{t: t, path: path}
 	r.open(fs, 0)
 	rng := testRNG(1)
 	for i := range packRows {
@@ -75,8 +76,9 @@ func openPackHistory(d *datadir.Dir, rows uint64) (*History, error) {
 
 func (r *packRun) open(fs vfs.FS, rows uint64) {
 	r.t.Helper()
-	var err error
-	r.h, err = openPackHistory(mustDir(r.t, fs), rows)
+	d, err := datadir.Open(fs, r.path, testIdentity())
+	require.NoError(r.t, err)
+	r.h, err = openPackHistory(d, rows)
 	require.NoError(r.t, err)
 	r.packer = packer{history: r.h}
 	r.packer.cover(rows, packLevel)
@@ -255,38 +257,6 @@ func TestSnapshotsReadWhileFilesAreReplaced(t *testing.T) {
 	}
 	close(stop)
 	readers.Wait()
-	r.packAll()
-	r.check()
-}
-
-// A waiting writer of a sync.RWMutex blocks all later readers, and the event loop is one of them.
-func TestPackingDoesNotWaitForAHungRead(t *testing.T) {
-	var armed atomic.Bool
-	reached, resume := make(chan struct{}), make(chan struct{})
-	r := newPackRun(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if op.Kind == errorfs.OpFileReadAt && armed.CompareAndSwap(true, false) {
-			close(reached)
-			<-resume
-		}
-		return nil
-	})))
-	snapshot := r.h.Snapshot()
-	armed.Store(true)
-	var reader sync.WaitGroup
-	reader.Go(func() { snapshot.Raw(nil, packRows-1, 1) })
-	<-reached
-
-	// The copy of the first file is complete, but does not take its place yet.
-	for range 5 {
-		r.packer.tick()
-	}
-	require.True(t, r.h.packing.sealed)
-	require.False(t, r.h.isPacked(0))
-
-	close(resume)
-	reader.Wait()
-	r.packer.tick()
-	require.True(t, r.h.isPacked(0))
 	r.packAll()
 	r.check()
 }

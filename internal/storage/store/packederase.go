@@ -56,7 +56,7 @@ func (h *History) planPatches(blocks []byte) (patches []patch, err error) {
 		if err := h.load(n, make([]byte, historyBlock)); err != nil {
 			return nil, err
 		}
-		f, old := h.files[file].packed, extentOf(h.extents) // which load has just verified
+		f, old := h.files[file].current(), extentOf(h.extents) // which load has just verified
 		p := patch{block: n, old: old, data: packer.pack(nil, n, b[8:])}
 		p.new = newExtent(p.old.offset(), len(p.data))
 		if len(p.data) > p.old.length() {
@@ -74,10 +74,12 @@ func (h *History) planPatches(blocks []byte) (patches []patch, err error) {
 
 // applyPatches writes patches and makes them durable.
 func (h *History) applyPatches(patches []patch) error {
-	h.rewriting.Lock()
-	defer h.rewriting.Unlock()
+	h.checks.mu.Lock()
+	defer h.checks.mu.Unlock()
 	for _, p := range patches {
-		f := h.files[p.block/h.fileBlocks].packed
+		h.checks.cancel(p.block, p.block+1)
+		file := h.files[p.block/h.fileBlocks]
+		f := file.current()
 		_, err := f.WriteAt(make([]byte, p.old.length()), p.old.offset())
 		if err == nil {
 			_, err = f.WriteAt(p.data, p.new.offset())
@@ -86,7 +88,7 @@ func (h *History) applyPatches(patches []patch) error {
 			_, err = f.WriteAt(p.new.appendTo(nil), extentOffset(p.block%h.fileBlocks))
 		}
 		if err == nil {
-			err = f.SyncData()
+			err = file.SyncData()
 		}
 		if err != nil {
 			return fmt.Errorf("rewrite %s: %w (this server must stop)", historyFiles.Name(p.block/h.fileBlocks), err)

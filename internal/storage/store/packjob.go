@@ -26,7 +26,6 @@ type packJob struct {
 	packer blockPacker
 	blocks uint64 // that are packed so far
 	size   int64  // of the output so far
-	sealed bool   // the output is complete and durable
 
 	plain, packed, extents []byte
 
@@ -103,45 +102,39 @@ func (j *packJob) seal() error {
 	if err := j.out.SyncData(); err != nil {
 		return j.writeError(err)
 	}
-	j.sealed = true
 	return nil
 }
 
-// finish puts the output in the place of the original, or leaves that to a later step.
+// finish puts the output in the place of the original, unless the job was cancelled.
 func (j *packJob) finish() error {
-	h := j.from
-	if !j.sealed {
-		if err := j.seal(); err != nil {
-			return err
-		}
-	}
-	if replaced, err := j.replace(); !replaced {
+	if err := j.seal(); err != nil {
 		return err
 	}
-	// Closing frees the original's space, which can be slow, so no lock is held.
-	return errors.Join(datadir.SyncDir(h.fs, h.path), h.files[j.number].closePlain())
+	old, err := j.replace()
+	if old == nil {
+		return err
+	}
+	defer old.release()
+	return datadir.SyncDir(j.from.fs, j.from.path)
 }
 
-// replace renames the output and directs all readers to it, unless the job was cancelled or the
-// history is being read. It must not wait for the lock: behind a read that hangs, that would block
-// every later reader, including the event loop.
-func (j *packJob) replace() (replaced bool, err error) {
+// replace is History.replaceFile. It returns nil if the job was cancelled.
+func (j *packJob) replace() (old *fileVersion, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.ended {
-		return false, nil
+		return nil, nil
 	}
 	h := j.from
-	if !h.rewriting.TryLock() {
-		return false, nil
+	old, err = h.replaceFile(j.number, j.out)
+	if err != nil {
+		return nil, j.writeError(err)
 	}
-	defer h.rewriting.Unlock()
-	if err := h.fs.Rename(j.name(), h.fileName(j.number)); err != nil {
-		return false, j.writeError(err)
-	}
-	h.files[j.number].replace(j.out)
 	j.out, j.ended = nil, true
-	return true, nil
+	h.checks.mu.Lock()
+	defer h.checks.mu.Unlock()
+	h.checks.cancel(j.number*h.fileBlocks, (j.number+1)*h.fileBlocks)
+	return old, nil
 }
 
 func (j *packJob) writeError(err error) error {

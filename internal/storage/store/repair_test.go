@@ -281,11 +281,9 @@ func TestUnreadableSectorIsRepaired(t *testing.T) {
 	bothForms(t, func(t *testing.T, start func(vfs.FS) *packRun) {
 		for _, at := range []int64{0, historyBlock, 3 * historyBlock} {
 			r := start(vfs.NewMem())
-			if f := r.h.files[1]; f.packed != nil {
-				f.packed = &badSectorFile{f.packed, at}
-			} else {
-				f.File = &badSectorFile{f.File, at}
-			}
+			f := r.h.files[1]
+			f.File = &badSectorFile{f.current().File, at}
+			f.current().File = f.File
 			got := checkAll(t, r.h)
 			require.Equal(t, 1, got.Damaged+got.Headers, "byte %d", at)
 			r.repairAll()

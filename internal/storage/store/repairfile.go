@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -28,6 +27,9 @@ func (h *History) replaceDamaged(c Copy) (repaired int, err error) {
 	if err := h.removeErasing(); err != nil {
 		return 0, err
 	}
+	h.checks.mu.Lock()
+	defer h.checks.mu.Unlock()
+	clear(h.checks.open) // a packed file is replaced as a whole
 	for n, end := c.First/blockRows, c.end()/blockRows; n < end; {
 		file := n / h.fileBlocks
 		var blocks []uint64
@@ -47,6 +49,7 @@ func (h *History) replaceDamaged(c Copy) (repaired int, err error) {
 		if err != nil {
 			return repaired, err
 		}
+		h.markRepaired(blocks)
 		repaired += len(blocks)
 	}
 	return repaired, nil
@@ -54,8 +57,6 @@ func (h *History) replaceDamaged(c Copy) (repaired int, err error) {
 
 // repairPlain overwrites blocks of a plain file. Each has its sectors to itself.
 func (h *History) repairPlain(file uint64, blocks []uint64, c Copy) error {
-	h.rewriting.Lock()
-	defer h.rewriting.Unlock()
 	f := h.files[file]
 	for _, n := range blocks {
 		block := make([]byte, historyBlock)
@@ -68,7 +69,6 @@ func (h *History) repairPlain(file uint64, blocks []uint64, c Copy) error {
 	if err := f.SyncData(); err != nil {
 		return h.repairError(file, err)
 	}
-	h.markRepaired(blocks)
 	return nil
 }
 
@@ -81,13 +81,13 @@ func (h *History) repairPacked(file uint64, blocks []uint64, c Copy) error {
 	if err != nil {
 		return h.unlessDiskFull(file, err)
 	}
-	old := h.files[file].packed
+	var old *fileVersion
 	err = h.copyPacked(out, file, blocks, c)
 	if err == nil {
 		err = out.SyncData()
 	}
 	if err == nil {
-		err = h.replacePacked(out, file, blocks)
+		old, err = h.replaceFile(file, out)
 	}
 	if err != nil {
 		_ = out.Close() // the file is deleted
@@ -96,7 +96,8 @@ func (h *History) repairPacked(file uint64, blocks []uint64, c Copy) error {
 		}
 		return h.unlessDiskFull(file, err)
 	}
-	return errors.Join(datadir.SyncDir(h.fs, h.path), old.Close())
+	defer old.release()
+	return datadir.SyncDir(h.fs, h.path)
 }
 
 // copyPacked writes a packed file again, with some blocks from a copy. Other blocks that are damaged
@@ -109,7 +110,7 @@ func (h *History) copyPacked(out vfs.File, file uint64, blocks []uint64, c Copy)
 		at := len(run)
 		if _, ok := slices.BinarySearch(blocks, n); ok {
 			run = packer.pack(run, n, c.from(n*blockRows))
-		} else if packed, err := h.packedBlock(h.files[file].packed, n); err == nil {
+		} else if packed, err := h.packedBlock(h.files[file].current(), n); err == nil {
 			run = append(run, packed...)
 		} else if isHistoryDamage(err) {
 			h.damage.add(blockRange(n, n+1))
@@ -131,19 +132,7 @@ func (h *History) copyPacked(out vfs.File, file uint64, blocks []uint64, c Copy)
 	return err
 }
 
-// replacePacked renames the new form of a packed file, and directs all readers to it.
-func (h *History) replacePacked(out vfs.File, file uint64, blocks []uint64) error {
-	h.rewriting.Lock()
-	defer h.rewriting.Unlock()
-	if err := h.fs.Rename(h.fs.PathJoin(h.path, packingName), h.fileName(file)); err != nil {
-		return err
-	}
-	h.files[file].replace(out)
-	h.markRepaired(blocks)
-	return nil
-}
-
-// markRepaired takes blocks out of the known damage. The caller holds rewriting.
+// markRepaired takes blocks out of the known damage.
 func (h *History) markRepaired(blocks []uint64) {
 	for _, n := range blocks {
 		h.damage.remove(blockRange(n, n+1))

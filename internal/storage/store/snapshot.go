@@ -46,8 +46,8 @@ func (h *History) Renew(old ledger.History) {
 // reader returns a History with which another goroutine can load the blocks that are in files now.
 func (h *History) reader() *History {
 	return &History{
-		fs: h.fs, path: h.path, dir: h.dir, seed: h.seed, fileBlocks: h.fileBlocks, rewriting: h.rewriting, files: slices.Clone(h.files),
-		damage: h.damage, reads: h.reads,
+		fs: h.fs, path: h.path, dir: h.dir, seed: h.seed, fileBlocks: h.fileBlocks, files: slices.Clone(h.files),
+		damage: h.damage, checks: h.checks, reads: h.reads,
 	}
 }
 

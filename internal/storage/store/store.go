@@ -374,10 +374,9 @@ func (s *Store) Close() error {
 // table it lists only the directory, because the table removes files by itself.
 func (s *Store) Files() []datadir.Watched {
 	files := []datadir.Watched{{Name: s.dir.FS().PathJoin(s.path, indexName), Open: true}}
-	s.history.rewriting.RLock()
-	defer s.history.rewriting.RUnlock()
-	for n := range uint64(len(s.history.files)) {
-		files = append(files, datadir.Watched{Name: s.history.fileName(n), Open: true, Replaced: s.history.files[n].replaced})
+	for n, f := range s.history.files {
+		v := f.current()
+		files = append(files, datadir.Watched{Name: s.history.fileName(uint64(n)), Open: !v.outgoing.Load(), Replaced: v.number})
 	}
 	return files
 }
