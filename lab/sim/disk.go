@@ -90,6 +90,8 @@ type disk struct {
 	// misread makes the next read of a whole log segment return a wrong sector. didMisread records
 	// that this has happened to the current process.
 	misread, didMisread bool
+	// hang, if set, is called in the middle of the next read of a history file (slowjobs.go).
+	hang func()
 }
 
 // diskNote is called for every read and change, to add it to the trace hash.

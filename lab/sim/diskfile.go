@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"syscall"
 
@@ -16,10 +17,14 @@ type file struct {
 	name     string
 	node     *inode
 	pos      int64
+	closed   bool
 }
 
 // Close implements vfs.File.
-func (f *file) Close() error { return nil }
+func (f *file) Close() error {
+	f.closed = true
+	return nil
+}
 
 // Read implements vfs.File.
 func (f *file) Read(p []byte) (int, error) {
@@ -33,6 +38,12 @@ func (f *file) Read(p []byte) (int, error) {
 
 // ReadAt implements vfs.File.
 func (f *file) ReadAt(p []byte, off int64) (int, error) {
+	if f.closed {
+		return 0, pathError("read", f.name, fs.ErrClosed)
+	}
+	if f.disk.hang != nil && f.isHistory() {
+		return f.readAndHang(p, off)
+	}
 	f.disk.note(opRead, f.name, off, len(p))
 	if countDown(&f.disk.failReadAt) {
 		f.disk.countFault(faultRead)

@@ -539,10 +539,14 @@ func (s *server) save(job *store.Job) {
 func (s *server) runWorker(w *replica.Worker) {
 	us := s.jobUs()
 	read := s.beginHungRead(us)
+	w.TimeIsUp = func() bool { return s.rng.chance(0.3) }
+	run := w.Run
+	if read != nil {
+		run = s.startUntilRead(w.Run, us)
+	}
 	s.after(us, func() {
 		read.End()
-		w.TimeIsUp = func() bool { return s.rng.chance(0.3) }
-		w.Run()
+		run()
 		s.finishedWorkers = append(s.finishedWorkers, w)
 		s.wake()
 	})

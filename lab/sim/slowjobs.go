@@ -1,7 +1,10 @@
 package sim
 
 import (
+	"iter"
+	"path"
 	"slices"
+	"strings"
 
 	"raftbank/internal/storage/store"
 )
@@ -37,6 +40,48 @@ func (s *server) beginHungRead(jobUs int64) *store.Reads {
 	}
 	s.w.count("bank", "hung reads", 1)
 	return s.eventLoop.Store().Reads().Begin()
+}
+
+// startUntilRead runs a job up to the middle of its first read of the history, if it makes one, and
+// returns a function that runs the rest after jobUs. Meanwhile, the server may erase, repair or pack
+// that file. The job is a coroutine, so the run stays deterministic. If it held a lock that the event
+// loop needs, the simulator itself would block.
+func (s *server) startUntilRead(job func(), jobUs int64) (finish func()) {
+	resume, abandon := iter.Pull(func(suspend func(struct{}) bool) {
+		s.disk.hang = func() {
+			s.w.count("bank", "jobs suspended in a read", 1)
+			if !suspend(struct{}{}) {
+				panic(crashSignal{})
+			}
+		}
+		job()
+	})
+	s.w.after(jobUs+1, func() {
+		defer func() { _ = recover() }() // the job of a process that has died ends with a crashSignal
+		abandon()
+	})
+	defer func() { s.disk.hang = nil }()
+	resume()
+	return func() { resume() }
+}
+
+// isHistory reports whether f is a history file. A packed one keeps the name that it was opened with.
+func (f *file) isHistory() bool {
+	name := path.Base(f.name)
+	return strings.HasPrefix(name, "history-") || name == "PACKING.tmp"
+}
+
+// readAndHang is ReadAt with a call of disk.hang between the two halves, so a write can tear it.
+func (f *file) readAndHang(p []byte, off int64) (int, error) {
+	hang := f.disk.hang
+	f.disk.hang = nil
+	half, err := f.ReadAt(p[:len(p)/2], off)
+	if err != nil {
+		return half, err
+	}
+	hang()
+	rest, err := f.ReadAt(p[half:], off+int64(half))
+	return half + rest, err
 }
 
 // reportLoopTime draws how much of the last tick the event loop has worked. Leaders thus alternate

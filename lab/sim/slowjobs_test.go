@@ -3,6 +3,8 @@ package sim
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/lab/fixtures/skip"
 )
 
@@ -32,4 +34,17 @@ func TestSeedsWithSlowJobs(t *testing.T) {
 		t.Error("no read of the search index hung")
 	}
 	t.Log(totals["fault"], totals["past"])
+}
+
+// No checker may fail when files are packed, erased and repaired in the middle of a job's read.
+func TestSeedsWithHungReadsOfARottingHistory(t *testing.T) {
+	skip.Slow(t)
+	totals := Counts{}
+	for seed := range uint64(3) {
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Faults: []string{string(faultSlowJobs), string(faultRot)}}, nil)
+		require.Nil(t, r.Violation, "repeat: %s --trace", r.Repeat)
+		totals.Add(r.Counts)
+	}
+	require.NotZero(t, totals["bank"]["jobs suspended in a read"])
+	require.NotZero(t, totals["bank"]["history files packed"])
 }
