@@ -102,12 +102,12 @@ func (f Files) Earlier(ctx context.Context, lines []client.Transfer, globalIDs [
 	if err != nil {
 		return nil, err
 	}
-	// A transfer with a reference or date is recorded differently from the same one without, and
-	// raftbank 0.2.0 sent neither.
+	// A transfer with a note is recorded differently from the same one without. Release 0.2.0 sent no
+	// reference or date, and those up to 0.11.0 did not send a line's id.
 	err = f.tryForm(ctx, lines, known, otherForm{
 		of: func(i int) (client.Transfer, bool) {
 			t, other := lines[i], known[i].Other
-			if t.Note.Reference == "" && t.Note.Date == "" && t.Note.ID == "" {
+			if t.Note.Reference == "" && t.Note.Date == "" && t.Note.ID == "" && len(t.Note.Metadata) == 0 {
 				t.Note = client.Note{Reference: " "} // any text is the same record
 				return t, other != nil && other.Outcome != ""
 			}

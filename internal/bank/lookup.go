@@ -32,7 +32,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 		return Payment{}, err
 	}
 	ctx = refundpages.Collect(ctx)
-	t, err := b.gateway(who).ReadTransfer(ctx, id)
+	t, err := b.Files(who).transferOrLine(ctx, id, b.gateway(who).ReadTransfer)
 	if err != nil {
 		return Payment{}, err
 	}
@@ -79,6 +79,9 @@ func (b *Bank) Cancel(ctx context.Context, who Caller, id string) (Payment, erro
 		return Payment{}, err
 	}
 	r, err := b.gateway(who).Cancel(ctx, id)
+	if err == nil {
+		r, err = b.Transfers(who).cancelLine(ctx, id, r)
+	}
 	if errors.Is(err, errNotSender) {
 		key, _ := client.ParseID(id)
 		err = forbidden("transfer %s is not recorded as sent with a token of %s; to cancel your own transfer, use the id that you sent", key, who.Owner)
@@ -94,7 +97,7 @@ func (b *Bank) EraseText(ctx context.Context, who Caller, id string) (Payment, e
 	if err := who.needBankWide(rightAccounts); err != nil {
 		return Payment{}, err
 	}
-	t, err := b.gateway(who).GetTransfer(ctx, id)
+	t, err := b.Files(who).transferOrLine(ctx, id, b.gateway(who).GetTransfer)
 	if err == nil {
 		_, err = b.client.Erase(ctx, client.Erasure{IDs: []client.ID{t.Key}})
 	}

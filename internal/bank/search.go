@@ -38,7 +38,7 @@ func (b *Bank) Search(ctx context.Context, who Caller, s Search) (Found[Payment]
 }
 
 func (b *Bank) searchPayments(ctx context.Context, who Caller, q client.SearchQuery, withRefunds bool) (Found[Payment], error) {
-	page, err := b.client.Search(ctx, q)
+	page, err := b.searchOrLine(ctx, q)
 	if errors.Is(err, client.ErrNoHold) {
 		err = &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s", q.Hold)}
 	}

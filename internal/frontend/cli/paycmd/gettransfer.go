@@ -5,12 +5,10 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"raftbank/api"
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
@@ -30,6 +28,7 @@ func NewGetTransferCmd(a *app.App) *cobra.Command {
 		"The outcome comes from the leaders of the clusters. The timeline merges the log entries of all servers and lists which servers "+
 			"have applied each entry. Entries of different clusters are ordered by their leaders' clocks.\n\n"+
 			"A payment is shown with its refunds and what is left of each part, and a refund with its payment.\n\n"+
+			lineIDHelp+
 			"The command changes nothing. To settle a transfer that is in doubt, use raftbank resolve.\n\n"+
 			"Exit codes: 0 the transfer was found, whatever its outcome; 3 no cluster knows the id; 4 a cluster that may know it did not answer.",
 		func(ctx context.Context, args []string) error { return runGetTransfer(ctx, a, args[0]) })
@@ -55,16 +54,18 @@ func runGetTransfer(ctx context.Context, a *app.App, word string) error {
 	v := transferRecord{TransferRecord: client.TransferRecord{ID: word}}
 	id, err := a.KnownID("transfer", word)
 	if err != nil {
-		return a.Answer(&v, &v.Error, err, nil)
+		return a.Answer(&v, &v.Error, mayBeLineID(err, word), nil)
 	}
 	hold := ""
 	v, err = app.Ask(ctx, a, func(c app.Backend) (transferRecord, error) {
-		t, err := bank.New(c, nil).Trace(ctx, app.Operator, id)
+		t, err := bank.New(c, nil).TraceID(ctx, app.Operator, bank.ID{Text: word, Key: id})
+		if found, err := client.ParseID(t.Record.ID); err == nil {
+			id = found
+		}
 		if t.Record.Outcome == client.NotFound {
 			hold = app.HoldStatus(ctx, c, word, id)
 		}
-		outage := slices.ContainsFunc(t.Record.Shards, func(s api.ShardTransfer) bool { return !s.Up })
-		if t.Record.Outcome == client.Aborted && !outage {
+		if t.Record.Outcome == client.Aborted && !bank.SomeAreSilent(t.Record.Shards) {
 			tellRetry(ctx, a, c, id)
 		}
 		return recordOf(&t), err

@@ -78,10 +78,15 @@ func runPayment(ctx context.Context, a *app.App, t transferArgs) error {
 	}
 	defer done()
 	defer a.TellWaiting(ctx, c)()
+	key, unchecked := paymentKey(ctx, a, c, &t, id.Key)
+	if key != id.Key {
+		o.ID = bank.ID{Text: key.String(), Key: key}
+	}
 	p, err := bank.New(c, a.Recorder.ObserveRequest).Pay(ctx, app.Operator, o)
 	if !wasSent(p.Result) {
 		return printUnsent(a, v, p.Result, unsent(err, t.ID, "resolve"))
 	}
+	tellUnchecked(a, p.Result, unchecked)
 	v = withRetry(PaymentOf(ctx, a, c, *p.Result, t.ID), err)
 	return printTransfer(a, withOtherReference(v, err))
 }

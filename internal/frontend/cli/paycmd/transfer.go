@@ -54,7 +54,8 @@ func NewTransferCmd(a *app.App) *cobra.Command {
 			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
 			"Make none after the reason \"cancelled\", because it would undo the cancellation. "+
 			"A different transfer with an id that has paid is aborted with id_conflict. A refused request never commits, "+
-			"but only \"raftbank cancel ID\" blocks its id for every other transfer.\n\n"+
+			"but only \"raftbank cancel ID\" blocks its id for every other transfer. "+
+			"An id that a file has paid between the same accounts counts as paid.\n\n"+
 			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
 			"unknown; 8 the id has already paid with another --reference. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
@@ -158,8 +159,11 @@ func runTransfer(ctx context.Context, a *app.App, t transferArgs) error {
 	}
 	defer done()
 	told := a.TellWaiting(ctx, c)
+	var unchecked error
+	transfer.ID, unchecked = paymentKey(ctx, a, c, &t, transfer.ID)
 	result, err := app.TransfersOf(c).Send(ctx, transfer)
 	told()
+	tellUnchecked(a, &result, unchecked)
 	if result.Outcome == "" {
 		return err
 	}
@@ -191,10 +195,11 @@ func NewResolveCmd(a *app.App) *cobra.Command {
 			"If no cluster knows the id, the transfer could still arrive later. Run \"raftbank cancel ID\" before you "+
 			"repeat the payment under a new id.\n\n"+
 			"Given the key of a hold, the command reports \"held\" or \"ended\", since placing a hold moves no money.\n\n"+
+			lineIDHelp+
 			"Exit codes: 0 committed, or a hold that was placed; 3 aborted, or no cluster knows the id; 4 unavailable; 5 the outcome is still "+
 			"unknown, so try again later.",
 		func(ctx context.Context, args []string) error {
-			return settle(ctx, a, args[0], bank.Transfers.Resolve, nil)
+			return settle(ctx, a, args[0], bank.Transfers.ResolveID, nil)
 		})
 }
 
@@ -203,10 +208,12 @@ func NewCancelCmd(a *app.App) *cobra.Command {
 	return a.NewCommand("cancel ID", "Prevent a transfer from ever being applied",
 		"This works even if no cluster has seen the id yet. It does not reverse a transfer that has already "+
 			"committed.\n\n"+
+			lineIDHelp+
+			"A file with a cancelled id is refused, but a run that is already sending does not notice.\n\n"+
 			"Exit codes: 0 every cluster has confirmed that no money will ever move under this id; 3 the transfer has "+
 			"already committed; 5 a cluster has not confirmed the cancellation, so run the command again later.",
 		func(ctx context.Context, args []string) error {
-			return settle(ctx, a, args[0], bank.Transfers.Cancel, func(t *report.Transfer, r *client.Result) {
+			return settle(ctx, a, args[0], bank.Transfers.CancelID, func(t *report.Transfer, r *client.Result) {
 				switch t.Outcome {
 				case client.Aborted: // the cancellation succeeded
 					t.Error = nil
@@ -223,8 +230,9 @@ func NewCancelCmd(a *app.App) *cobra.Command {
 
 // settle runs Resolve or Cancel on an id and prints the outcome. judge, unless it is nil, adjusts
 // the report first.
-func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers, context.Context, client.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
+func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers, context.Context, bank.ID) (client.Result, error), judge func(*report.Transfer, *client.Result)) error {
 	id, err := a.KnownID("transfer", word)
+	err = mayBeLineID(err, word)
 	t := report.Transfer{ID: word}
 	if err == nil {
 		t.ID, t.SentID = id.String(), sentID(word, id)
@@ -232,15 +240,15 @@ func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers
 		hold := ""
 		retried := false
 		r, err = app.Ask(ctx, a, func(c app.Backend) (client.Result, error) {
-			r, err := do(app.TransfersOf(c), ctx, id)
-			r.Transfer.ID = id
+			r, err := do(app.TransfersOf(c), ctx, bank.ID{Text: word, Key: id})
 			if r.Outcome != "" && r.Outcome != client.NotFound {
 				t = PaymentOf(ctx, a, c, r, "")
-				t.SentID = sentID(word, id)
+				t.SentID = sentID(word, r.Transfer.ID)
+				tellLine(ctx, a, c, bank.ID{Text: word, Key: id}, &r)
 			}
-			if r.Outcome == client.Aborted && tellRetry(ctx, a, c, id) {
+			if r.Outcome == client.Aborted && tellRetry(ctx, a, c, r.Transfer.ID) {
 				retried = true
-				t.Detail = "a rejected file has paid the line, so do not pay it again. This first attempt was refused"
+				t.Detail = "a retry has paid the line, so do not pay it again. This first attempt was refused"
 				t.Error.Message = "aborted: " + t.Detail
 				t.Error.Hint = ""
 			}
