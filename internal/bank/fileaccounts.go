@@ -108,3 +108,21 @@ func (f Files) Solvent(ctx context.Context, lines []client.Part) (map[client.Acc
 	wg.Wait()
 	return solvent, nil
 }
+
+// Closed returns which of some accounts are closed. They may be given more than once.
+func (f Files) Closed(ctx context.Context, accounts []client.Account) (map[client.Account]bool, error) {
+	if err := f.who.needBankWide(rightRead); err != nil {
+		return nil, err
+	}
+	distinct := slices.Compact(slices.Sorted(slices.Values(accounts)))
+	customers := slices.DeleteFunc(distinct, client.Account.OfBank)
+	if len(customers) == 0 {
+		return nil, nil
+	}
+	infos, err := f.bank.client.Describe(ctx, customers...)
+	closed := map[client.Account]bool{}
+	for i := range infos {
+		closed[infos[i].Number()] = infos[i].State == client.AccountClosed
+	}
+	return closed, err
+}

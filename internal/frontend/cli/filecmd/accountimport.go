@@ -32,6 +32,7 @@ import (
 // NewAccountImportCmd builds the command account import.
 func NewAccountImportCmd(a *app.App) *cobra.Command {
 	var file tableArgs
+	var contra bool
 	cmd := a.NewCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
 		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line, "+
 			"state, max_balance, effective date and a company account's type, payout and refundable. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
@@ -43,9 +44,10 @@ func NewAccountImportCmd(a *app.App) *cobra.Command {
 			"only once.",
 		func(ctx context.Context, args []string) error {
 			file.File = args[0]
-			return importAccounts(ctx, a, file)
+			return importAccounts(ctx, a, file, contra)
 		})
 	file.addFlags(cmd.Flags(), "name, currency, balance, credit_line, state, effective_date, type, max_balance")
+	cmd.Flags().BoolVar(&contra, "contra-balances", false, "accept an asset or expense with a credit (positive) balance, and a liability or revenue with a debit (negative) one")
 	cmd.Example = "  raftbank account import accounts.csv --strict"
 	return cmd
 }
@@ -146,7 +148,7 @@ func importAll(ctx context.Context, a *app.App, k *importCheck, v *report.Import
 }
 
 // importAccounts imports a file of accounts. It checks the whole file before it sends anything.
-func importAccounts(ctx context.Context, a *app.App, t tableArgs) error {
+func importAccounts(ctx context.Context, a *app.App, t tableArgs, contra bool) error {
 	var v report.Import
 	var book *payfile.Accounts
 	err := readTable(a, &t, func(in io.Reader, o payfile.Options) (err error) {
@@ -162,7 +164,7 @@ func importAccounts(ctx context.Context, a *app.App, t tableArgs) error {
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	defer done()
-	k := &importCheck{app: a, book: book, calendar: payrun.NewCalendar(c), imported: bank.New(c, nil).Import(tokenHolder(a, c), a.Topology.OpeningBalance)}
+	k := &importCheck{app: a, book: book, contra: contra, calendar: payrun.NewCalendar(c), imported: bank.New(c, nil).Import(tokenHolder(a, c), a.Topology.OpeningBalance)}
 	if err := checkBook(ctx, a, &t, k, &v); err != nil {
 		return a.Answer(&v, &v.Error, err, nil)
 	}

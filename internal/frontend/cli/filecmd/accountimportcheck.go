@@ -21,6 +21,7 @@ type importCheck struct {
 	book     *payfile.Accounts // collects the problems that the check finds
 	imported *bank.Import
 	calendar *payrun.Calendar
+	contra   bool // a company account may have a balance on its unusual side
 
 	totals    payrun.Totals
 	breakdown payrun.Breakdown
@@ -33,7 +34,7 @@ type importCheck struct {
 	companies    map[string]client.CompanySettings // what the lines so far say about each company account
 	newCompanies int                               // how many of those do not exist
 
-	// refusable has the lines whose terms the bank would refuse now. That is a problem only for a
+	// refusable has the lines with invalid terms or an unusual sign. That is a problem only for a
 	// line that no earlier import has sent.
 	refusable []bank.ImportLine
 	reasons   []error
@@ -63,7 +64,9 @@ func (k *importCheck) run(ctx context.Context) error {
 			return err
 		}
 		if app.IsCompanyName(x.Name) {
-			k.checkCompany(ctx, &l.ImportLine, &x)
+			if err := k.checkCompany(ctx, &l.ImportLine, &x); err != nil {
+				return err
+			}
 		}
 		k.totals.Add(x.Currency, l.stated)
 		k.breakdown.Add(x.Labels, x.Currency, l.stated)
@@ -84,10 +87,10 @@ func (k *importCheck) run(ctx context.Context) error {
 	return k.checkDates(ctx)
 }
 
-// checkDates refuses balances that would count today although the file suggests another day. Those
-// that an earlier import has sent do not count, but are looked up only if that matters.
+// checkDates refuses undated balances among dated ones. Those that an earlier import has sent do not
+// count, but are looked up only if that matters.
 func (k *importCheck) checkDates(ctx context.Context) error {
-	problem, err := k.calendar.Misdated(ctx, &k.book.Summary, k.dating)
+	problem, err := k.calendar.Mixed(ctx, k.dating)
 	if problem == nil {
 		return err
 	}
@@ -105,7 +108,7 @@ func (k *importCheck) checkDates(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	problem, err = k.calendar.Misdated(ctx, &k.book.Summary, unsent)
+	problem, err = k.calendar.Mixed(ctx, unsent)
 	if problem != nil {
 		k.book.Problems.Add(problem.Line, problem.Text)
 	}

@@ -21,7 +21,7 @@ var typeWords = map[string]client.AccountType{
 }
 
 // checkCompany checks the type and settings of a company account, and the sign of its balance.
-func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *payfile.Account) {
+func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *payfile.Account) error {
 	if err := k.mergeCompany(l); err != nil {
 		k.book.Problems.Add(x.Line, err.Error())
 	}
@@ -29,8 +29,8 @@ func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *p
 		k.states.refused.Add(x.Line, x.Name+" is a company account, which has no state and no credit line")
 	}
 	chart, err := k.calendar.Chart(ctx)
-	if err != nil { // advice must not stop an import
-		return
+	if err != nil {
+		return err
 	}
 	after := l.CompanyAfter(chart)
 	if stated := typeWords[x.Type]; stated != "" && stated != after.Type {
@@ -42,7 +42,11 @@ func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *p
 	if x.Refundable != nil && *x.Refundable != after.Refundable {
 		k.company.Add(x.Line, fmt.Sprintf("%s will not be refundable, although the file says otherwise. %s", x.Name, onlyRestricts))
 	}
-	k.checkSign(l, x, after.Type)
+	if why := unusualSign(l, x, after.Type); why != "" && !k.contra {
+		k.refusable = append(k.refusable, *l)
+		k.reasons = append(k.reasons, fmt.Errorf("%s. If the sign is right, pass --contra-balances", why))
+	}
+	return nil
 }
 
 const onlyRestricts = "That follows from its type or its settings, and an import lifts no restriction"
@@ -71,15 +75,16 @@ func (k *importCheck) mergeCompany(l *bank.ImportLine) error {
 	return nil
 }
 
-// checkSign warns of a balance that is on the unusual side for the account's type.
-func (k *importCheck) checkSign(l *bank.ImportLine, x *payfile.Account, t client.AccountType) {
+// unusualSign describes a balance that is on the unusual side for the account's type, or returns "".
+func unusualSign(l *bank.ImportLine, x *payfile.Account, t client.AccountType) string {
 	switch {
 	case l.Amount.IsZero():
 	case !l.Owes && (t == client.Asset || t == client.Expense):
-		k.company.Add(x.Line, fmt.Sprintf("a positive balance is a credit, so reports will show the %s %s as -%s. For a debit balance, write -%[3]s", t, x.Name, x.Balance))
+		return fmt.Sprintf("a positive balance is a credit, so reports would show the %s %s as -%s. For a debit balance, write -%[3]s", t, x.Name, x.Balance)
 	case l.Owes && (t == client.Liability || t == client.Revenue):
-		k.company.Add(x.Line, fmt.Sprintf("a negative balance is a debit, so reports will show the %s %s as %s. For a credit balance, remove the minus", t, x.Name, x.Balance))
+		return fmt.Sprintf("a negative balance is a debit, so reports would show the %s %s as %s. For a credit balance, remove the minus", t, x.Name, x.Balance)
 	}
+	return ""
 }
 
 // checkCompanyLimit refuses a book with more new company accounts than the bank has room for. They

@@ -440,7 +440,7 @@ func TestIDsThatWereReadAsWindows1252AreNotPaidAgain(t *testing.T) {
 func TestManyRemovedLinesAreDetected(t *testing.T) {
 	const header, last = "to,amount\n", "ana:eur,10\n"
 	d := newDesk(t)
-	d.pay("pay.csv", header+strings.Repeat("ben:eur,0\n", 1500)+last, "--batch may", exit.Refused)
+	d.pay("pay.csv", header+strings.Repeat("ben:eur,0\n", 1500)+last, "--batch may", exit.OK)
 
 	require.Contains(t, d.pay("pay.csv", header+last, "--batch may", exit.Usage), "lines have been removed")
 }

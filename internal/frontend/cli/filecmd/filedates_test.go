@@ -142,14 +142,8 @@ func testTwoDateColumns(b clitest.Teller) {
 func testUnusedDates(b clitest.Teller) {
 	const line = "@world,@fees,1.00 EUR,"
 	for _, c := range []struct{ text, flags, warning string }{
-		{"from,to,amount,date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
-		{"from,to,amount,Datum\n" + line + "05.03.2020", "", "--columns effective_date=D"},
-		{"from,to,amount,Due date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
-		{"from,to,amount,Invoice date\n" + line + "2020-03-05", "", "--columns effective_date=D"},
-		{"from,to,amount,Booking date\n" + line + "2099-03-05", "", ""},
-		{"from,to,amount,xyz\n" + line + "\n" + line + "5 Mar 2020 10:00", "", "--columns effective_date=D"},
 		{line + "2020-03-05", "", "--columns effective_date=D"},
-		{"from,to,amount,date\n" + line + "2099-03-05", "", ""},
+		{line + "2099-03-05", "", ""},
 		{"from,to,amount,date\n" + line + "2020-03-05", "--columns effective_date=", ""},
 		{"from,to,amount,date\n" + line + "2020-03-05", "--columns effective_date=D", ""},
 		{line + "2020-03-05", "--columns effective_date=D", ""},
@@ -217,5 +211,4 @@ func testChartImport(b clitest.Teller) {
 	b.Want(exit.OK, "account import -o json "+file, `"new":0`)
 	b.Want(exit.OK, "account show @travel", "expense")
 	b.Want(exit.OK, "account import "+b.File("Name,Type\n@till,asset\n@travel,asset\n"), "@travel exists and keeps its type")
-	b.Want(exit.OK, "account import --dry-run "+b.File("@till,EUR,900.00\n"), "reports will show the asset @till as -900.00")
 }

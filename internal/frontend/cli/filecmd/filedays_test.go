@@ -36,6 +36,7 @@ const (
 	oneToAna         = "@world,ana:eur,1,"
 	december1        = 45261 // 2023-12-01 in a spreadsheet
 	endOfNovember    = december1 - 0.001/86400
+	computedMidnight = december1 - 6e-11
 	previewOnColumnD = "file-transfer --dry-run -o json --columns effective_date=D"
 )
 
@@ -58,6 +59,8 @@ func TestZoneInTheHeaderDecidesTheDay(t *testing.T) {
 	o.want(previewOnColumnD, "a.xlsx", dateWorkbook(t, "Created (UTC)", december1+0.25), exit.OK, bookedOn("2023-11-30"))
 	o.want(previewOnColumnD, "a.xlsx", dateWorkbook(t, "Created (UTC)", december1+1.0/3), exit.OK, bookedOn("2023-12-01"))
 	o.want(previewOnColumnD, "a.xlsx", dateWorkbook(t, "Created", endOfNovember), exit.OK, bookedOn("2023-11-30"))
+	o.want(previewOnColumnD, "a.xlsx", dateWorkbook(t, "Created", computedMidnight), exit.OK, bookedOn("2023-12-01"))
+	o.want(previewOnColumnD, "a.xlsx", dateWorkbook(t, "Created (UTC-8)", computedMidnight), exit.OK, bookedOn("2023-12-01"))
 	o.want("account import --dry-run -o json", "a.csv", "name,currency,balance,Effective date (UTC)\ncy:eur,EUR,5,2023-12-01 03:30", exit.OK, bookedOn("2023-11-30"))
 
 	// The rows above follow the three pieces of advice.
@@ -65,12 +68,13 @@ func TestZoneInTheHeaderDecidesTheDay(t *testing.T) {
 		`PST`, "ambiguous", "America/Los_Angeles", "UTC-8", "or delete it")
 }
 
-// Each batch begins with a file that spells out what 0.10.0 read in the real one.
+// Each batch begins with a file that spells out what 0.10.0 or 0.11.0 read in the real one.
 func TestBatchResumesAfterItsDatesAreReadDifferently(t *testing.T) {
 	for name, c := range map[string]struct{ earlier, flags, file, text string }{
 		"zone":           {"2023-12-01", "", "a.csv", "from,to,amount,Created (UTC)\n" + oneToAna + "2023-12-01 03:30"},
 		"ambiguous zone": {"2023-12-01", "", "a.csv", "from,to,amount,Created (PST)\n" + oneToAna + "2023-12-01 03:30"},
 		"end of a day":   {"2023-12-01", "", "a.xlsx", dateWorkbook(t, "Created", endOfNovember)},
+		"midnight":       {"2023-11-30", "", "a.xlsx", dateWorkbook(t, "Created", computedMidnight)},
 		"weekday":        {"2023-03-07", "", "a.csv", datedHeader + oneToAna + "7 nov 2023 mardi"},
 		"two-digit year": {"2022-03-23", " --date-order dmy", "a.csv", datedHeader + oneToAna + "23-03-22"},
 	} {
@@ -86,7 +90,7 @@ func TestBatchResumesAfterItsDatesAreReadDifferently(t *testing.T) {
 
 func TestStoredDateThatIsReadDifferentlyIsNoOtherText(t *testing.T) {
 	o := newOffice(t)
-	o.want("file-transfer --batch b", "a.csv", "from,to,amount,date\n"+oneToAna+"2023-12-01", exit.OK)
+	o.want("file-transfer --batch b --columns effective_date=", "a.csv", "from,to,amount,date\n"+oneToAna+"2023-12-01", exit.OK)
 	o.want("file-transfer --batch b", "a.xlsx", dateWorkbook(t, "date", endOfNovember), exit.OK, "0 new, 1 already done", "!another reference or date")
 }
 
@@ -134,30 +138,46 @@ func TestRejectedFileMayMixDatedAndUndatedLines(t *testing.T) {
 	clitest.MustRun(t, o, "file-transfer", rest, "--batch", "b-2", "--fail-on-abort", "--fail-on-warning")
 }
 
-func TestPastBookingDatesAreRefused(t *testing.T) {
+func TestDateOfAnotherDayIsRefused(t *testing.T) {
 	o := newOffice(t)
-	for _, header := range []string{"Booking date", "Posting Date", "Buchungsdatum", "Pay date", "booked_at", "Effective date (CET)"} {
-		file := "from,to,amount," + header + "\n" + oneToAna + "2023-01-05\n"
-		o.want("file-transfer", "a.csv", file, exit.Usage, "line 2: column D", "--columns effective_date= to confirm", "--columns effective_date=D to book")
-		o.want(previewOnColumnD, "a.csv", file, exit.OK, bookedOn("2023-01-05"))
-		o.want("file-transfer --dry-run -o json --columns effective_date=", "a.csv", file, exit.OK, "!"+bookedOn("2023"))
+	const dryRun = "file-transfer --dry-run -o json"
+	for _, header := range []string{"Date", "Datum", "Pay date"} {
+		file := "from,to,amount," + header + "\n" + oneToAna
+		past, future := file+"2023-01-05\n", file+"2099-01-05\n"
+		o.want("file-transfer", "a.csv", past, exit.Usage, "line 2: column D", "--columns effective_date= to confirm", "--columns effective_date=D to book")
+		o.want(previewOnColumnD, "a.csv", past, exit.OK, bookedOn("2023-01-05"))
+		o.want(dryRun+" --columns effective_date=", "a.csv", past, exit.OK, "!"+bookedOn("2023"))
+		o.want("file-transfer", "a.csv", future, exit.Usage, "line 2: column D", "future date 2099-01-05", "--columns effective_date= to pay it today")
+		o.want(dryRun+" --columns effective_date=", "a.csv", future, exit.OK)
 	}
 
+	// It is today if either the bank's clock or this machine's says so.
+	chart, err := o.Books().Chart(t.Context())
+	require.NoError(t, err)
+	o.want(dryRun, "a.csv", "from,to,amount,date\n"+oneToAna+"2026-05-01\n"+oneToAna+chart.Today, exit.OK)
+
 	// Lines that were sent stop nothing, and either flag finishes their batch.
-	const pay, begun = "file-transfer --batch b", "from,to,amount,Booking date\n" + oneToAna + "2023-01-05\n"
+	const pay, begun = "file-transfer --batch b", "from,to,amount,Pay date\n" + oneToAna + "2023-01-05\n"
 	o.want(pay+" --columns effective_date=", "a.csv", begun, exit.OK)
 	o.want(pay, "a.csv", begun, exit.OK, "0 new, 1 already done")
-	more := begun + oneToAna + "2099-01-05\n"
-	o.want(pay, "a.csv", more, exit.OK, "1 new, 1 already done")
-	more += oneToAna + "2023-01-06\n"
-	o.want(pay, "a.csv", more, exit.Usage, "line 4")
-	o.want(pay+" --columns effective_date=D", "a.csv", more, exit.OK, "1 new, 2 already done")
-	o.want("reverse --batch b --columns effective_date=D --file", "a.csv", more, exit.OK, "3.00 EUR in 3 lines")
+	more := begun + oneToAna + "2023-01-06\n"
+	o.want(pay, "a.csv", more, exit.Usage, "line 3")
+	o.want(pay+" --columns effective_date=D", "a.csv", more, exit.OK, "1 new, 1 already done")
+	o.want("reverse --batch b --columns effective_date=D --file", "a.csv", more, exit.OK, "2.00 EUR in 2 lines")
+}
 
-	const book = "name,currency,balance,Booking date\ncy:eur,EUR,5,2023-01-05\n"
-	o.want("account import", "a.csv", book, exit.Usage, "--columns effective_date=D")
-	o.want("account import --columns effective_date=", "a.csv", book, exit.OK)
-	o.want("account import", "a.csv", book, exit.OK, "skipping 1 balance")
+func TestBalanceOnTheUnusualSideIsRefused(t *testing.T) {
+	o := newOffice(t)
+	const header = "name,type,currency,balance\n"
+	o.want("account import", "a.csv", header+"@till,asset,EUR,1000.00\n", exit.Usage, "write -1000.00", "--contra-balances")
+	o.want("account import", "a.csv", header+"@till,asset,EUR,-1000.00\n", exit.OK)
+
+	const returns = header + "@returns,revenue,EUR,-5.00\n"
+	o.want("account import", "a.csv", returns, exit.Usage, "remove the minus", "--contra-balances")
+	o.want("account import --contra-balances --fail-on-warning", "a.csv", returns, exit.OK)
+
+	// A balance that was imported stops nothing.
+	o.want("account import", "a.csv", returns, exit.OK, "skipping 1 balance")
 }
 
 func TestOtherEncodingsAreRefused(t *testing.T) {

@@ -77,7 +77,7 @@ func TestPayerFromTheCommandLine(t *testing.T) {
 	const file = "payee;amount\nbob:eur;2,00\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
 		{"file-transfer FILE", file, 2, "--from ACCOUNT", "0"},
-		{"file-transfer FILE --from ann:eur --dry-run -o table", file + "bob:eur;0,00\n", 3, "1 line that would be refused", "0"},
+		{"file-transfer FILE --from ann:eur --dry-run -o table", file + "ann:eur;1,00\n", 3, "1 line that would be refused", "0"},
 		{"file-transfer FILE --from ann:eur", file, 0, "", "200"},
 		{"file-transfer FILE --from ann:eur", file + "bob:eur;1\n", 2, "--batch pay.csv --from ann:eur", "200"},
 		{"file-transfer FILE --from @world --batch pay.csv", file, 2, "differs from what batch pay.csv sent", "200"},
@@ -109,6 +109,7 @@ func TestAnotherSheetNeedsItsOwnBatch(t *testing.T) {
 // --global-ids, it identifies the line in the whole bank.
 func TestIDColumn(t *testing.T) {
 	const header, one, two = "id,from,to,amount\n", "1,ann:eur,bob:eur,1\n", "2,ann:eur,bob:eur,2\n"
+	const three = "3,ann:eur,bob:eur,1\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
 		{"file-transfer FILE --batch jan", header + one, 0, "", "100"},
 		{"file-transfer FILE --batch jan", header + two + one, 0, "1 new, 1 already done", "300"},
@@ -117,9 +118,10 @@ func TestIDColumn(t *testing.T) {
 		{"file-transfer FILE --batch jan", header + "1,ann:eur,bob:eur,9\n", 2, "differs from what batch jan sent", "600"},
 		{"file-transfer FILE --batch jan --columns id=", header + one, 2, "was started with an id column", "600"},
 		{"file-transfer FILE --batch jan --global-ids", header + one, 2, "was started with an id column", "600"},
-		{"transfer ann:eur bob:eur 1 --id 1", "", 0, "", "700"},
-		{"file-transfer FILE --batch mar --again --global-ids", header + one + two, 0, "1 new, 1 already done", "900"},
-		{"file-transfer FILE --batch apr --global-ids", header + one + two, 0, "0 new, 2 already done", "900"},
+		{"transfer ann:eur bob:eur 1 --id 1", "", 0, "a file has sent a line with the id 1", "600"},
+		{"transfer ann:eur bob:eur 1 --id 3", "", 0, "", "700"},
+		{"file-transfer FILE --batch mar --again --global-ids", header + three + two, 0, "1 new, 1 already done", "900"},
+		{"file-transfer FILE --batch apr --global-ids", header + three + two, 0, "0 new, 2 already done", "900"},
 		{"file-transfer FILE", header + one, 2, usedID, "900"},
 	})
 }

@@ -1,6 +1,7 @@
 package filecmd_test
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/serverapi/query"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/sessiontest"
@@ -34,7 +36,7 @@ func TestFilesKeepTheirIDsAndRecords(t *testing.T) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
-	c := clitest.ClientOf(t, served)
+	c := withoutLineIDs{clitest.ClientOf(t, served)}
 	want, err := os.ReadFile("testdata/filerecords.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +75,14 @@ func TestFilesKeepTheirIDsAndRecords(t *testing.T) {
 	if got.String() != string(want) {
 		t.Errorf("the records differ from testdata/filerecords.txt:\n%s", &got)
 	}
+}
+
+// withoutLineIDs sends lines as releases up to 0.11.0 did. The reversals must still recognize them.
+type withoutLineIDs struct{ app.Backend }
+
+func (b withoutLineIDs) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
+	delete(t.Note.Metadata, "line_id")
+	return b.Backend.Transfer(ctx, t)
 }
 
 // newRecords lists the id and the digest of every stored record that has not been seen, sorted. It

@@ -150,7 +150,7 @@ func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
 }
 
 func TestInvalidLinesAreNotCountedAsNew(t *testing.T) {
-	const file = "to,amount\nana:eur,5\nben:eur,0\nshop:eur,1\n"
+	const file = "to,amount\nana:eur,5\nshop:eur,2\nshop:eur,1\n"
 	o := newOffice(t)
 	o.want(fromShop, "pay.csv", file, exit.Refused, "1 committed, 2 refused")
 

@@ -112,7 +112,6 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 // and --batch.
 func (f *fileTransferArgs) addReadingFlags(flags *pflag.FlagSet) {
 	f.addFlags(flags, "from, to, amount, currency, reference, date, id, effective_date, overdraw")
-	flags.StringVar(&f.DateOrder, "date-order", "", "the `ORDER` of day and month, dmy or mdy (needed only if no date in the file shows it)")
 	flags.BoolVar(&f.GlobalIDs, "global-ids", false, "treat the id column like transfer --id: an id is paid once in the whole bank, and a line whose id is paid is skipped")
 	flags.BoolVar(&f.EarlierIDs, "earlier-ids", false, "count a workbook's line as sent if the bank has it under the rounded or unformatted id that an earlier version read")
 }

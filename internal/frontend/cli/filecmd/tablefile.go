@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,6 +52,7 @@ func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
 	f.BoolVar(&t.FailOnWarning, "fail-on-warning", false, "exit with code 2 before anything is sent if the file gets a warning")
 	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
 	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
+	f.StringVar(&t.DateOrder, "date-order", "", "the `ORDER` of day, month and year: dmy, mdy or ymd (needed only if no date in the file shows it)")
 	f.StringVar(&t.Encoding, "encoding", "", "the `NAME` of a text file's encoding: utf-8 (the default) or windows-1252; a byte-order mark takes precedence")
 	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
 }
@@ -95,8 +97,8 @@ func readTable(a *app.App, t *tableArgs, read func(io.Reader, payfile.Options) e
 	default:
 		return exit.Usagef("invalid --decimal-mark %q: must be . or ,", t.DecimalMark)
 	}
-	if o.DateOrder != "" && o.DateOrder != payfile.DayFirst && o.DateOrder != payfile.MonthFirst {
-		return exit.Usagef("invalid --date-order %q: must be dmy or mdy", t.DateOrder)
+	if !slices.Contains([]payfile.DateOrder{"", payfile.DayFirst, payfile.MonthFirst, payfile.YearFirst}, o.DateOrder) {
+		return exit.Usagef("invalid --date-order %q: must be dmy, mdy or ymd", t.DateOrder)
 	}
 	switch strings.ToLower(t.Encoding) {
 	case "", "utf-8":

@@ -57,6 +57,9 @@ func (a Amount) Canonical(places int) string {
 	return significant + "e" + strconv.Itoa(exponent)
 }
 
+// IsZero reports whether the amount is zero.
+func (a Amount) IsZero() bool { return !strings.ContainsAny(a.Number, "123456789") }
+
 // Negative reports whether the amount has a minus sign.
 func (a Amount) Negative() bool { return strings.HasPrefix(a.Number, "-") }
 

@@ -15,10 +15,11 @@ import (
 // DateOrder says how to read a date such as 01/02/2026.
 type DateOrder string
 
-// The orders of day and month. If no order is given, other dates of the same file have to show it.
+// The orders of day, month and year. If none is given, other dates of the same file have to show it.
 const (
 	DayFirst   DateOrder = "dmy"
 	MonthFirst DateOrder = "mdy"
+	YearFirst  DateOrder = "ymd" // for years with two digits; a file cannot show it
 )
 
 // dates reads the dates of one file. All its columns have the same order of day and month.
@@ -27,18 +28,36 @@ type dates struct {
 	from1904 bool
 	today    string            // as in Options
 	seen     map[DateOrder]int // for each order, the latest line that can be read only that way
-	open     *Problem          // the first ambiguous date
-	openRole role              // the role of that date's column
+	open     *openDate         // the first date whose day and month may be swapped
+	openYear *openDate         // the first date that may begin with its year
+	yearLast bool              // some date shows that years of two digits come last
 	zone     *string           // the zone in the effective date's header; nil until it is needed
 	lastText string            // the last argument of split
 	last     dateText          // and its result
-	booking  []bool            // for each column, the result of isBookingColumn; nil until it is needed
+}
+
+// openDate is an ambiguous date in the column of a role.
+type openDate struct {
+	Problem
+	role role
+}
+
+// unsettled returns an ambiguous date whose order no other date has shown, or nil.
+func (d *dates) unsettled() *openDate {
+	switch {
+	case d.openYear != nil && !d.yearLast:
+		return d.openYear
+	case len(d.seen) != 1:
+		return d.open
+	}
+	return nil
 }
 
 var (
-	timeOfDay   = regexp.MustCompile(`(?i)(?:T|,? +)(\d{1,2}:\d\d)(?::\d\d(?:\.\d+)?)? ?([ap]m)? ?(Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?$`)
-	datePart    = regexp.MustCompile(`\d+|\pL+`)
-	dashedPairs = regexp.MustCompile(`^\d\d-\d\d-\d\d$`)
+	timeOfDay = regexp.MustCompile(`(?i)(?:T|,? +)(\d{1,2}:\d\d)(?::\d\d(?:\.\d+)?)? ?([ap]m)? ?(Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?$`)
+	datePart  = regexp.MustCompile(`\d+|\pL+`)
+	// croatianMonths has the words that are another month in Polish.
+	croatianMonths = map[string]int{"lip": 6, "lis": 10, "listopad": 10, "listopada": 10}
 	// monthPrefixes has the abbreviations of the months, without accents. Releases up to 0.10.0 took
 	// every word that begins with one for that month.
 	monthPrefixes = [12]string{"jan ene gen sty", "feb fev lut", "mar maa mrt mrz", "apr avr abr kwi", "may mai mag mei maj", "jun juin giu cze",
@@ -134,6 +153,17 @@ func (d *dates) dayOf(serial float64) string {
 	return t.Format(time.DateOnly)
 }
 
+// millisecond is the precision of a spreadsheet's times, in days.
+const millisecond = 1.0 / (24 * 60 * 60 * 1000)
+
+// nearestMidnight removes the error of a computed midnight, such as 45991.99999999994.
+func nearestMidnight(serial float64) float64 {
+	if day := math.Round(serial); math.Abs(serial-day) < millisecond/2 {
+		return day
+	}
+	return serial
+}
+
 // read returns a date as 2026-12-31. If its order is still open, it returns both readings, day first,
 // separated by a space; choose picks one when the whole file has been read.
 func (d *dates) read(c cell, r role, line int) (string, error) {
@@ -144,27 +174,28 @@ func (d *dates) read(c cell, r role, line int) (string, error) {
 		if c.shown == "" {
 			return "", fmt.Errorf("%s is a spreadsheet's serial number, not a date: format the column as a date and save it again", c.text)
 		}
-		return d.dayOf(math.Floor(serial)), nil
+		return d.dayOf(math.Floor(nearestMidnight(serial))), nil
 	}
 	x := d.split(c.text)
 	var date string
 	switch n := x.numbers; {
+	case croatianMonths[x.earlierWord] != 0 && x.in(x.month) != "" && x.in(croatianMonths[x.earlierWord]) != "":
+		return "", fmt.Errorf("the date %s means %s in Polish, but %s in Croatian: write one of these. If an earlier release has sent this line, write the first",
+			quote(c.text), x.in(x.month), x.in(croatianMonths[x.earlierWord]))
 	case x.month != 0:
 		date = x.in(x.month)
 	case x.in(x.earlierMonth) != "":
 		return "", fmt.Errorf("unknown month %s in %s: write the date as 2026-12-31. If an earlier release has sent this line, write %s, as it was read then",
 			quote(x.earlierWord), quote(c.text), x.in(x.earlierMonth))
 	case len(n) != 3:
-	case len(n[0]) == 4:
+	case len(n[0]) == 4 || d.given == YearFirst && len(n[2]) <= 2:
 		date = isoDate(n[0], n[1], n[2])
 	case d.given == MonthFirst:
 		date = isoDate(n[2], n[0], n[1])
 	case d.given == DayFirst || strings.Contains(x.text, "."):
 		date = isoDate(n[2], n[1], n[0])
-	case r != roleNone && d.mayBeginWithYear(x):
-		return "", fmt.Errorf("the date %s may begin with its year: if so, write it as %s. If the year is last, or an earlier release began this batch, "+
-			"pass --date-order dmy or --date-order mdy", quote(c.text), isoDate(n[0], n[1], n[2]))
 	default:
+		d.noteYear(n, c.text, r, line)
 		date = d.either(isoDate(n[2], n[1], n[0]), isoDate(n[2], n[0], n[1]), c.text, r, line)
 	}
 	if date == "" {
@@ -173,23 +204,30 @@ func (d *dates) read(c cell, r role, line int) (string, error) {
 	return date, nil
 }
 
-// mayBeginWithYear reports whether three numbers such as 25-03-04 give a more recent date if the
-// first is the year. A month in the future does not count, so 31-01-26 is in 2026.
-func (d *dates) mayBeginWithYear(x *dateText) bool {
-	n := x.numbers
-	if n[0] <= n[2] || !dashedPairs.MatchString(x.text) || isoDate(n[0], n[1], n[2]) == "" {
-		return false
+// noteYear records whether three numbers such as 25-03-26 may begin with the year. They do not if that
+// gives no day, or one that is more than a year ahead, so 31-01-26 is in 2026.
+func (d *dates) noteYear(n []string, text string, r role, line int) {
+	if len(n[2]) != 2 || d.yearLast {
+		return
 	}
-	return d.today == "" || isoDate(n[0], n[1], "1") <= d.today
+	date := isoDate(n[0], n[1], n[2])
+	today, err := time.Parse(time.DateOnly, d.today)
+	switch {
+	case date == "", err == nil && date > today.AddDate(1, 0, 0).Format(time.DateOnly):
+		d.yearLast = true
+	case d.openYear == nil && n[0] != n[2]:
+		d.openYear = &openDate{Problem{line, fmt.Sprintf("the date %s may begin with its year: pass --date-order ymd if it means %s. "+
+			"If the year is last, or an earlier release began this batch, pass --date-order dmy or --date-order mdy", quote(text), date)}, r}
+	}
 }
 
-// earlierReading returns the day that releases up to 0.10.0 read in a cell, if read gives another
-// or none. Otherwise it returns "".
+// earlierReading returns the days that earlier releases may have read in a cell, if read may give
+// another or none. Up to 0.10.0, a time was rounded to a second, and 0.11.0 did not round it.
 func (d *dates) earlierReading(c cell) string {
-	if c.shown != "" {
-		serial, ok := serialOf(c)
-		if ok && d.dayOf(serial) != d.dayOf(math.Floor(serial)) {
-			return d.dayOf(serial)
+	if serial, ok := serialOf(c); ok && c.shown != "" && serial != math.Floor(serial) {
+		before, after := d.dayOf(math.Floor(serial-millisecond)), d.dayOf(serial)
+		if before != after {
+			return before + " " + after
 		}
 	}
 	if !strings.ContainsFunc(c.text, func(r rune) bool { return unicode.IsLetter(r) && r != 'T' && r != 'Z' }) {
@@ -211,8 +249,7 @@ func (d *dates) either(dayFirst, monthFirst, text string, r role, line int) stri
 		return dayFirst
 	case dayFirst != "" && monthFirst != "":
 		if d.open == nil {
-			d.openRole = r
-			d.open = &Problem{line, fmt.Sprintf("the date %s can mean %s or %s: pass --date-order dmy or --date-order mdy", quote(text), dayFirst, monthFirst)}
+			d.open = &openDate{Problem{line, fmt.Sprintf("the date %s can mean %s or %s: pass --date-order dmy or --date-order mdy", quote(text), dayFirst, monthFirst)}, r}
 		}
 		return dayFirst + " " + monthFirst
 	case dayFirst != "":

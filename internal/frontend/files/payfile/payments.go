@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/text/spool"
 )
 
@@ -44,12 +45,7 @@ type Payment struct {
 }
 
 // Key returns an id in a form that survives a spreadsheet, which saves 007 as 7.
-func Key(id string) string {
-	if number, ok := integer(strings.TrimSuffix(id, ".0")); ok {
-		return number
-	}
-	return id
-}
+func Key(id string) string { return bank.LineKey(id) }
 
 // Payments is a payment file that has been read.
 type Payments struct {

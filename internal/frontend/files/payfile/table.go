@@ -118,8 +118,6 @@ type Summary struct {
 	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
 	// or the user has settled which column has the effective dates.
 	UnusedDates map[string]string
-	// BookingDates has the dates of those columns whose headers say that they are days of booking.
-	BookingDates BookingDates
 	// Unnamed is set only with Options.Strict. The caller must refuse a file that has any.
 	Unnamed []Unnamed
 
@@ -191,8 +189,8 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 	if t.layout != nil {
 		t.finishMarks()
 		t.layout.checkMixedDirections(&t.summary.Problems)
-		if p := t.dates.open; p != nil && len(t.dates.seen) != 1 { // no other date shows the order
-			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[t.dates.openRole])+": "+p.Text)
+		if p := t.dates.unsettled(); p != nil {
+			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[p.role])+": "+p.Text)
 		}
 		t.layout.describe(t.kind, t.summary)
 		if t.options.Strict {
@@ -206,7 +204,6 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summary) (_ *table, err error) {
 	t := &table{kind: k, options: o, summary: s, close: func() {}, hasUnits: k == accountKind}
 	s.UnusedDates = map[string]string{}
-	s.BookingDates = BookingDates{}
 	t.totals.byCurrency = map[string]*big.Int{}
 	t.dates = &dates{given: o.DateOrder, today: o.Today, seen: map[DateOrder]int{}}
 	if o.From != "" {

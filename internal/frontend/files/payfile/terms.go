@@ -20,10 +20,7 @@ var effectiveHeader = regexp.MustCompile(`^(effective ?(date|dt|day|datum)|eff (
 
 var (
 	bookingHeader = regexp.MustCompile(`^(post(ing|ed)?|booked|entry|settlement|accounting|gl|payroll|payout|check|zahl|auszahlungs) ?(date|datum|tag|on|at)\b|^(pay ?day|buchungstag)$`)
-	// bookingDateHeader matches further headers for the day of booking.
-	bookingDateHeader = regexp.MustCompile(`^(book(ing)?|pay(ment)?|transaction|value|ledger|effective) ?(date|day|dt|time|at|on)\b|^date (posted|booked|of (booking|posting|payment))\b|` +
-		`^(booked|posted|buchung|(buchungs|zahlungs|valuta|boek(ings)?)datum|wertstellung|valuta|date comptable|fecha contable|data contabile)$`)
-	dateCell = regexp.MustCompile(`^(\d{1,4}[-/. ]+(\d\d?|\pL{3,9})[-/. ]+\d{1,4}|\pL{3,9}\.? \d\d?,? \d{4}|20\d{6})($|[T, ]+\d\d?:)`)
+	dateCell      = regexp.MustCompile(`^(\d{1,4}[-/. ]+(\d\d?|\pL{3,9})[-/. ]+\d{1,4}|\pL{3,9}\.? \d\d?,? \d{4}|20\d{6})($|[T, ]+\d\d?:)`)
 )
 
 // HasTerms reports whether the payment has an effective date or may overdraw.
@@ -58,13 +55,13 @@ func clockOf(c cell) (clock, zone string) {
 		return "", ""
 	}
 	serial, ok := serialOf(c)
-	_, fraction := math.Modf(serial)
+	_, fraction := math.Modf(nearestMidnight(serial))
 	if !ok || fraction == 0 && !strings.Contains(c.shown, ":") {
 		return "", ""
 	}
 	const day = 24 * time.Hour
 	since := time.Duration(fraction * float64(day)).Round(time.Millisecond) // 8:00 is stored as 0.3333333333
-	return time.Time{}.Add(min(since, day-1)).Format("15:04"), ""
+	return time.Time{}.Add(since).Format("15:04"), ""
 }
 
 var (
@@ -110,23 +107,14 @@ func (d *dates) readings(c cell) string {
 // booksToday reports whether the user has said that no column has the effective dates.
 func (t *table) booksToday() bool { return slices.Contains(t.choices, choice{role: roleEffectiveDate}) }
 
-// BookingDates has the last line on which each date of a column appears.
-type BookingDates map[BookingDate]int
-
-// BookingDate is a date under a header such as "Booking date" that is not the effective date.
-type BookingDate struct {
-	Letter string
-	Days   string // the days that it can mean, separated by spaces
-}
-
-// noteUnusedDates adds an entry's cells to Summary.UnusedDates and Summary.BookingDates.
+// noteUnusedDates adds an entry's cells to Summary.UnusedDates.
 func (t *table) noteUnusedDates(cells []cell, line int) {
 	l, oldest := t.sheetColumns(), t.summary.UnusedDates
 	if t.layout != nil && l.index[roleEffectiveDate] >= 0 || t.booksToday() {
 		return
 	}
 	for i, c := range cells {
-		unused := i >= len(l.columns) || l.columns[i].isFree() && !l.columns[i].marks.expiry || l.columns[i].role == roleDate
+		unused := i >= len(l.columns) || l.columns[i].isFree() && !l.columns[i].marks.expiry
 		if !unused || !dateCell.MatchString(c.text) && !(c.number && formOf(c) == formText) {
 			continue
 		}
@@ -134,20 +122,7 @@ func (t *table) noteUnusedDates(cells []cell, line int) {
 		for day := range strings.FieldsSeq(days) {
 			oldest[letter] = min(cmp.Or(oldest[letter], day), day)
 		}
-		if days != "" && t.isBookingColumn(i) {
-			t.summary.BookingDates[BookingDate{letter, days}] = line
-		}
 	}
-}
-
-// isBookingColumn reports whether a column's header says that its dates are days of booking.
-func (t *table) isBookingColumn(i int) bool {
-	if t.dates.booking == nil {
-		for _, c := range t.sheetColumns().columns {
-			t.dates.booking = append(t.dates.booking, c.is(bookingHeader) || c.is(bookingDateHeader))
-		}
-	}
-	return i < len(t.dates.booking) && t.dates.booking[i]
 }
 
 // findRivalDates looks for a second column that could be the booking date. Beside "Pay date",
@@ -179,8 +154,8 @@ func (r *paymentReader) readTerms(p *Payment, cells []cell, line int) (err error
 		p.EarlierDates = r.dates.readings(rival)
 	}
 	for _, c := range []cell{rival, at(cells, l.index[roleEffectiveDate]), at(cells, l.index[roleDate])} {
-		if day := r.dates.earlierReading(c); day != "" {
-			p.EarlierDates += " " + day
+		if days := r.dates.earlierReading(c); days != "" {
+			p.EarlierDates += " " + days
 		}
 	}
 	if mark := at(cells, l.index[roleOverdraw]).value(); mark != "" {

@@ -173,34 +173,18 @@ func (c *Calendar) ZoneNote(d Dating) string {
 		"To choose a zone before you pay, run: raftbank books zone ZONE", c.chart.TimeZone, human.Plural(d.moved.Count, "line"), &d.moved.First[0])
 }
 
-// Misdated returns why the undated lines must not be booked today, or nil. d must count as undated
-// only the lines that have no outcome yet. err reports a failed request.
-func (c *Calendar) Misdated(ctx context.Context, file *payfile.Summary, d Dating) (_ *payfile.Problem, err error) {
-	if d.undated == 0 || d.dated == 0 && len(file.BookingDates) == 0 {
+// Mixed returns a problem if only some lines have an effective date, and otherwise nil. d must count
+// as undated only the lines that have no outcome yet. err reports a failed request.
+func (c *Calendar) Mixed(ctx context.Context, d Dating) (_ *payfile.Problem, err error) {
+	if d.undated == 0 || d.dated == 0 {
 		return nil, nil
 	}
 	chart, err := c.Chart(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if d.dated > 0 {
-		return &payfile.Problem{Line: d.firstUndated, Text: fmt.Sprintf("the file has %s without an effective date, among others that have one: "+
-			"give each its date, or %s to book it today", human.Plural(d.undated, "line"), chart.Today)}, nil
-	}
-	var past []payfile.BookingDate
-	for date, lastLine := range file.BookingDates {
-		days := strings.Fields(date.Days)
-		if lastLine >= d.firstUndated && slices.Min(days) < chart.Today && !slices.Contains(days, chart.Today) {
-			past = append(past, date)
-		}
-	}
-	if len(past) == 0 {
-		return nil, nil
-	}
-	first := slices.MinFunc(past, func(a, b payfile.BookingDate) int {
-		return cmp.Or(cmp.Compare(file.BookingDates[a], file.BookingDates[b]), cmp.Compare(a.Letter, b.Letter))
-	})
-	return &payfile.Problem{Line: file.BookingDates[first], Text: pastDates(file, first.Letter, chart.Today)}, nil
+	return &payfile.Problem{Line: d.firstUndated, Text: fmt.Sprintf("the file has %s without an effective date, among others that have one: "+
+		"give each its date, or %s to book it today", human.Plural(d.undated, "line"), chart.Today)}, nil
 }
 
 // Warnings returns the columns with past dates that undated lines may belong to.

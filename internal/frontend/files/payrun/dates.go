@@ -2,6 +2,7 @@ package payrun
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
@@ -49,11 +51,54 @@ func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 	return terms
 }
 
+// dateRange has the earliest and the latest date of the lines that would be booked today.
+type dateRange struct {
+	first, last         string
+	firstLine, lastLine int
+}
+
+func (d *dateRange) add(p *line) {
+	if p.Date == "" || p.EffectiveDate != "" {
+		return
+	}
+	if d.first == "" || p.Date < d.first {
+		d.first, d.firstLine = p.Date, p.Line
+	}
+	if p.Date > d.last {
+		d.last, d.lastLine = p.Date, p.Line
+	}
+}
+
+// findOtherDay returns a problem if a line would be paid and booked today, although its date is
+// another day. The bank and this machine may be on different days, and both count as today.
+func (r *Run) findOtherDay(ctx context.Context) (*payfile.Problem, error) {
+	d, here := r.plan.ownDates, r.o.Now().Format(time.DateOnly)
+	if d.first == "" || r.file.BooksToday || d.first == here && d.last == here {
+		return nil, nil
+	}
+	chart, err := r.calendar.Chart(ctx)
+	if err != nil {
+		return nil, err
+	}
+	column := r.file.Columns[slices.IndexFunc(r.file.Columns, func(c payfile.Column) bool { return c.Role == "date" })]
+	switch {
+	case d.last > max(here, chart.Today):
+		return &payfile.Problem{Line: d.lastLine, Text: fmt.Sprintf("%s has the future date %s, but the line would be paid today, %s. "+
+			"Run the file on that day, or pass --columns effective_date= to pay it today", columnName(&r.file.Summary, column.Letter), d.last, chart.Today)}, nil
+	case d.first < min(here, chart.Today):
+		return &payfile.Problem{Line: d.firstLine, Text: pastDates(&r.file.Summary, column.Letter, chart.Today)}, nil
+	}
+	return nil, nil
+}
+
 // checkDates finds the lines that would count in the books of another day than the file suggests.
 func (r *Run) checkDates(ctx context.Context) error {
 	// A rejected file repeats lines whose dates were accepted, perhaps by an earlier release.
 	if r.file.Origin.Batch == "" && r.file.Retries < r.file.Entries {
-		problem, err := r.calendar.Misdated(ctx, &r.file.Summary, r.plan.dating)
+		problem, err := r.calendar.Mixed(ctx, r.plan.dating)
+		if problem == nil && err == nil {
+			problem, err = r.findOtherDay(ctx)
+		}
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package payrun
 
 import (
+	"context"
 	"math/big"
 	"slices"
 	"strings"
@@ -42,8 +43,26 @@ func (t Totals) List() (totals []report.CurrencyTotal) {
 	return totals
 }
 
-// preview adds a checked line to what --dry-run shows.
-func (r *Run) preview(p *line) {
+// previewAll adds checked lines to what --dry-run shows. Of the accounts' states it considers only
+// closing, which is permanent. Other states and the balances may change before the real run.
+func (r *Run) previewAll(ctx context.Context, lines []*line) error {
+	if !r.o.DryRun {
+		return nil
+	}
+	var accounts []client.Account
+	for _, p := range lines {
+		if p.refusal == nil && p.finishedAt.IsZero() && r.plan.lookUpErr == nil {
+			accounts = append(accounts, p.transfer.From, p.transfer.To)
+		}
+	}
+	closed, err := r.bank.files.Closed(ctx, accounts)
+	for _, p := range lines {
+		r.preview(p, closed)
+	}
+	return err
+}
+
+func (r *Run) preview(p *line, closed map[client.Account]bool) {
 	status, refused := "new", p.refusal
 	if refused == nil && p.finishedAt.IsZero() {
 		if p.transfer.Amount.IsZero() {
@@ -54,6 +73,13 @@ func (r *Run) preview(p *line) {
 			refused = &precheck.Refusal{Reason: client.ReasonSameAccount, Message: p.From + " cannot pay itself"}
 		} else if err := r.calendar.Locked(p.EffectiveDate); err != nil {
 			refused = &precheck.Refusal{Reason: client.ReasonPeriodLocked, Message: err.Error()}
+			r.plan.locked++
+		} else if closed[p.transfer.From] || closed[p.transfer.To] {
+			name := p.To
+			if closed[p.transfer.From] {
+				name = p.From
+			}
+			refused = &precheck.Refusal{Reason: client.ReasonAccountClosed, Message: name + " is closed"}
 			r.plan.locked++
 		}
 	}

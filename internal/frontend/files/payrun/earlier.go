@@ -66,6 +66,8 @@ func (r *Run) Check(ctx context.Context) error {
 		return r.garbledError("; nothing was sent")
 	case r.plan.used.Count > 0:
 		return r.refuseUsed()
+	case r.plan.cancelled.Count > 0:
+		return r.refuseCancelled()
 	case r.file.DateDoubt != nil && r.plan.done < r.summary.Total:
 		return exit.Usagef("%s: %v. Nothing was sent", r.o.Name, r.file.DateDoubt)
 	case r.plan.badTerms.Count > 0:
@@ -73,6 +75,7 @@ func (r *Run) Check(ctx context.Context) error {
 	case r.plan.changed.Count > 0:
 		return r.refuseChanged(ctx)
 	}
+	r.listZeros()
 	return nil
 }
 
@@ -245,6 +248,9 @@ func (r *Run) uncheckedAdvice() string {
 // applyKnown records what the bank knows under a line's id. If that is a different transfer, it
 // adds the difference to plan.changed.
 func (r *Run) applyKnown(p *line, known *client.Known) {
+	if cmp.Or(known.Other, &known.Result).Outcome == client.Aborted && r.skips(p) && !r.reversing {
+		return
+	}
 	if known.Other != nil {
 		r.noteChanged(p, known.Other, nil)
 		return

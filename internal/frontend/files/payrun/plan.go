@@ -72,6 +72,8 @@ type plan struct {
 	doubtful   payfile.Problems // lines that may have been sent under their earlier ids
 	garbled    payfile.Problems // see findGarbledIDs
 	used       payfile.Problems // see findUsedIDs
+	cancelled  payfile.Problems // see findUsedOtherwise
+	zeros      payfile.Problems // see withoutZeros
 	unmatched  int              // transfers of the batch whose ids no line has
 	removed    int              // the unmatched transfers that were not refused
 	done       int              // lines that have an outcome from an earlier run
@@ -96,13 +98,14 @@ type plan struct {
 	badTerms  payfile.Problems
 	denied    payfile.Problems // lines that the token does not permit
 	dating    Dating
+	ownDates  dateRange
 	breakdown Breakdown
 
 	// For --dry-run.
 	first      []report.PlannedTransfer
 	totals     Totals
 	willRefuse []string
-	locked     int // valid lines whose dates are in a closed period
+	locked     int // valid lines whose dates are in a closed period, or whose accounts are closed
 }
 
 // matches reports whether everything that the batch has sent is in the file.
@@ -138,6 +141,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 	r.plan.lines.Close()
 	r.plan, r.numbering = plan{numbered: true, batchPaid: Totals{}, totals: Totals{}, breakdown: NewBreakdown(&r.file.Summary), lookUpErr: lookUpErr}, number
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
+	r.summary.Total = r.file.Entries
 	defer r.host.Progress("")
 	var record spool.Record
 	checked, gaps := 0, gapFinder{places: max(r.file.LastPlace+placesAfterEnd, r.length)}
@@ -164,12 +168,14 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))
 		}
 		r.plan.doubts.moved.add(transfers, number)
+		checked += len(transfers)
+		transfers = r.withoutZeros(transfers)
 		for _, p := range transfers {
 			r.count(ctx, p)
 			r.noteDoubts(p)
-			if r.o.DryRun {
-				r.preview(p)
-			}
+		}
+		if err := r.previewAll(ctx, transfers); err != nil {
+			return err
 		}
 		for i := range window {
 			if !r.o.DryRun {
@@ -179,8 +185,8 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 				}
 			}
 		}
-		if checked += len(transfers); checked < r.summary.Total {
-			r.host.Progress(fmt.Sprintf("checked %s of %s", human.Count(checked), human.Plural(r.summary.Total, "line")))
+		if checked < r.file.Entries {
+			r.host.Progress(fmt.Sprintf("checked %s of %s", human.Count(checked), human.Plural(r.file.Entries, "line")))
 		}
 	}
 	if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 && checked > 0 {
@@ -221,6 +227,7 @@ func (r *Run) count(ctx context.Context, p *line) {
 	}
 	r.plan.breakdown.Add(p.Labels, r.currency(p), p.transfer.Amount.Big())
 	r.plan.dating.Add(p.Line, p.writtenDate, p.EffectiveDate)
+	r.plan.ownDates.add(p)
 	if err := r.rights.MaySend(ctx, p.transfer.From, p.terms()); err != nil {
 		r.plan.denied.Add(p.Line, err.Error())
 	}
@@ -268,6 +275,7 @@ func (r *Run) resolve(ctx context.Context, lines []*line) error {
 		if invalid = cmp.Or(invalid, r.identify(p)); invalid != nil {
 			r.plan.bad.Add(p.Line, invalid.Error())
 		}
+		p.noteLineID()
 	}
 	return nil
 }
@@ -343,6 +351,7 @@ func (p *line) append(r spool.Record) spool.Record {
 	if !p.attempt.First.IsZero() {
 		r = r.Text(string(p.attempt.First[:])).Uint(uint64(p.attempt.Number))
 	}
+	r = r.Bool(t.Note.Metadata[lineIDKey] != "") // an unfinished line of an earlier release goes on without
 	r = r.Bool(!p.finishedAt.IsZero())
 	if !p.finishedAt.IsZero() {
 		r = r.Uint(uint64(p.finishedAt.UnixNano()))
@@ -378,6 +387,9 @@ func spooled(s *spool.Spool) iter.Seq2[line, error] {
 			}
 			if p.isRetry() {
 				p.retryUnder(p.attempt)
+			}
+			if f.Bool() {
+				p.noteLineID()
 			}
 			if f.Bool() {
 				p.finishedAt = time.Unix(0, int64(f.Uint()))

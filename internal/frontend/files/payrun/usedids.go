@@ -113,6 +113,7 @@ func (r *Run) cancel(ctx context.Context, id client.ID) error {
 
 // findUsedOtherwise finds the lines that were sent with --global-ids if this run lacks that flag, or the
 // other way round. The accounts must agree, because `transfer --id 1` says nothing about a file's row 1.
+// It also finds the lines whose bank-wide ids were cancelled.
 func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
 	if r.o.Again && r.o.GlobalIDs {
 		return nil
@@ -124,7 +125,7 @@ func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
 		if r.o.GlobalIDs {
 			id = bank.FileID(payfile.Key(p.ID))
 		}
-		if invalid == nil && p.refusal == nil {
+		if invalid == nil && p.refusal == nil && !r.skips(p) {
 			ids = append(ids, id)
 			asked = append(asked, p)
 		}
@@ -133,6 +134,8 @@ func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
 	for i, k := range known {
 		if p := asked[i]; k.Other != nil && k.Other.Transfer.From == p.transfer.From && k.Other.Transfer.To == p.transfer.To {
 			r.noteUsed(p, k.Other)
+		} else if k.Result.Reason == client.ReasonCancelled && !r.o.GlobalIDs {
+			r.plan.cancelled.Add(p.Line, fmt.Sprintf("the id %s was cancelled on %s", human.Quote(p.ID), k.Result.When()))
 		}
 	}
 	return err
