@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"strings"
 	"time"
 
@@ -58,9 +59,9 @@ func (m FileMarkers) MarkNamed(ctx context.Context, file string) error {
 // MarkPaid records that some of the payments are paid today, and whether under ids that all
 // batches share.
 func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time, shared bool) error {
-	_, err := m.transfers.Cancel(ctx, m.paid(now))
+	_, err := m.transfers.Cancel(ctx, m.paid(markerDay(now)))
 	if err == nil && !shared {
-		_, err = m.transfers.Cancel(ctx, m.paidLocally(now))
+		_, err = m.transfers.Cancel(ctx, m.paidLocally(markerDay(now)))
 	}
 	return err
 }
@@ -68,9 +69,8 @@ func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time, shared bool) e
 // Find looks up the markers with one request to each cluster. It changes nothing.
 func (m FileMarkers) Find(ctx context.Context, file string, now time.Time) (Repeats, error) {
 	ids := []client.ID{m.named(file)}
-	for day := -RepeatDays; day <= 1; day++ { // another workstation's clock may be past midnight
-		at := now.UTC().AddDate(0, 0, day)
-		ids = append(ids, m.paid(at), m.paidLocally(at))
+	for _, day := range recentDays(now, RepeatDays) {
+		ids = append(ids, m.paid(day), m.paidLocally(day))
 	}
 	known, err := m.transfers.Probe(ctx, ids...)
 	if err != nil {
@@ -91,13 +91,9 @@ func (m FileMarkers) Find(ctx context.Context, file string, now time.Time) (Repe
 
 func (m FileMarkers) named(file string) client.ID { return m.id("named\x00" + file) }
 
-func (m FileMarkers) paid(at time.Time) client.ID {
-	return m.id("paid\x00" + at.UTC().Format(time.DateOnly))
-}
+func (m FileMarkers) paid(day string) client.ID { return m.id("paid\x00" + day) }
 
-func (m FileMarkers) paidLocally(at time.Time) client.ID {
-	return m.id("paid locally\x00" + at.UTC().Format(time.DateOnly))
-}
+func (m FileMarkers) paidLocally(day string) client.ID { return m.id("paid locally\x00" + day) }
 
 func (m FileMarkers) id(text string) client.ID {
 	content := []byte("raftbank file-transfer payments\x00")
@@ -106,4 +102,37 @@ func (m FileMarkers) id(text string) client.ID {
 	}
 	sum := sha256.Sum256(append(content, text...))
 	return client.ID(sum[:16])
+}
+
+// markerID returns the id of the marker that some fields describe. The first says what it is for.
+func markerID(fields ...any) client.ID {
+	text := []byte("raftbank file-transfer marker")
+	for _, field := range fields {
+		text = fmt.Appendf(text, "\x00%v", field)
+	}
+	sum := sha256.Sum256(text)
+	return client.ID(sum[:16])
+}
+
+// markedAt returns when each of some markers was written, or zero times.
+func (f Files) markedAt(ctx context.Context, markers []client.ID) ([]time.Time, error) {
+	known, err := f.transfers().Probe(ctx, markers...)
+	times := make([]time.Time, len(known))
+	for i := range known {
+		times[i] = known[i].Result.Already
+	}
+	return times, err
+}
+
+// markerDay returns the day that is part of a marker's id. A marker keeps the time of its first
+// cancellation, so one that must expire needs a new id every day.
+func markerDay(at time.Time) string { return at.UTC().Format(time.DateOnly) }
+
+// recentDays returns the markerDay of today and of some days before, newest first. It begins with
+// tomorrow, because another workstation's clock may be past midnight.
+func recentDays(now time.Time, before int) (days []string) {
+	for day := 1; day >= -before; day-- {
+		days = append(days, markerDay(now.UTC().AddDate(0, 0, day)))
+	}
+	return days
 }

@@ -84,11 +84,20 @@ func (f Files) FirstReversed(ctx context.Context, payments []PaidLine) (int, err
 // MarkUndone records that a batch is being reversed, which should stop the retries of a line that it
 // has refused. id is the line's first id, or that of position 0 for the batch as a whole.
 func (f Files) MarkUndone(ctx context.Context, id client.ID) error {
+	return f.markReversal(ctx, undoneMarker(id))
+}
+
+// markReversal writes markers of a reversal, in order.
+func (f Files) markReversal(ctx context.Context, markers ...client.ID) error {
 	if err := f.who.needBankWide(rightRefund); err != nil {
 		return err
 	}
-	_, err := f.bank.client.Cancel(ctx, undoneMarker(id))
-	return err
+	for _, id := range markers {
+		if _, err := f.bank.client.Cancel(ctx, id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // UndoneAt returns when MarkUndone was called for each of some ids, or zero times.
@@ -97,12 +106,7 @@ func (f Files) UndoneAt(ctx context.Context, ids []client.ID) ([]time.Time, erro
 	for i, id := range ids {
 		markers[i] = undoneMarker(id)
 	}
-	known, err := f.transfers().Probe(ctx, markers...)
-	times := make([]time.Time, len(known))
-	for i := range known {
-		times[i] = known[i].Result.Already
-	}
-	return times, err
+	return f.markedAt(ctx, markers)
 }
 
 func undoneMarker(id client.ID) client.ID {

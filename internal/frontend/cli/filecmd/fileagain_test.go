@@ -93,7 +93,7 @@ func TestNamedAccountsAreOfferedANamedBatch(t *testing.T) {
 	file := clitest.NewFile(t, "pay.csv", "@world,ann:eur,1.50\n")
 	clitest.RunLine(t, c, "file-transfer "+file)
 	_, text := clitest.RunLine(t, c, "file-transfer "+file)
-	_, command, _ := strings.Cut(text, "To pay it again, run: raftbank ")
+	_, command, _ := strings.Cut(text, "which pays 1.50 EUR a second time, run: raftbank ")
 	for _, want := range []string{"paid: 1.50 EUR in 1 transfer", "has already finished"} {
 		if _, text := clitest.RunLine(t, c, strings.TrimSpace(command)); !strings.Contains(text, want) {
 			t.Errorf("%s: want %q\n%s", command, want, text)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payrun"
@@ -46,6 +47,11 @@ func (r *fileRun) AgainCommand(batch string) string {
 		batch = " --batch " + cmdline.Word(batch)
 	}
 	return r.app.Command("file-transfer %s%s --again%s", cmdline.Word(r.args.File), batch, r.flags())
+}
+
+// ReverseCommand returns the command that reverses one payment.
+func (r *fileRun) ReverseCommand(payment client.ID) string {
+	return r.app.Command("reverse %s", payment)
 }
 
 // words returns the file's name and the flags with which it is run again under a batch's name.

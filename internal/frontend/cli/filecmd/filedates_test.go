@@ -58,7 +58,7 @@ func testReversalOnOwnDate(b clitest.Teller) {
 	b.Want(exit.OK, "file-transfer "+wrong)
 	b.Want(exit.OK, "reverse --dry-run -o json --file "+wrong, `"effective_date":"2021-03-31"`)
 	b.Want(exit.OK, "reverse --file "+wrong)
-	b.Want(exit.OK, "file-transfer "+right)
+	b.Want(exit.OK, "file-transfer --again "+right)
 	b.Want(exit.OK, "books income-statement --month 2021-03 -o json", `"net_income":"1200"`)
 	b.Want(exit.OK, "reverse --effective-date 2021-04-01 --file "+right, "the reversal of 1 line is dated before the payment")
 	b.Want(exit.OK, "books income-statement --month 2021-04 -o json", `"net_income":"-1200"`)
@@ -116,7 +116,7 @@ func testRightsOfAFile(b clitest.Teller) {
 		clerk.Want(6, "account import "+b.File("rc:eur,EUR,1\n")+flags, "requires the right accounts")
 	}
 	b.Has(map[string]string{"rb:eur": "0"})
-	b.Want(exit.Refused, "file-transfer --dry-run --again "+b.File("ra:eur,nobody:eur,1\n"))
+	b.Want(exit.Refused, "file-transfer --dry-run --batch new --again "+b.File("ra:eur,nobody:eur,1\n"))
 	b.Want(exit.OK, "file-transfer --batch rights "+b.File(datedHeader+"ra:eur,rb:eur,1,\n"))
 	b.Want(exit.OK, "file-transfer "+file)
 	clerk.Want(exit.OK, "file-transfer "+file+token, "2 already done")
@@ -165,7 +165,7 @@ func testZonedDates(b clitest.Teller) {
 		"30.11.2023 23:30 UTC":          "2023-12-01",
 		"2023-11-30 23:30:00":           "2023-11-30",
 	} {
-		b.Want(exit.OK, "file-transfer --dry-run --again -o json "+b.File(datedHeader+"@world,@fees,1 EUR,"+cell), `"effective_date":"`+day)
+		b.Want(exit.OK, "file-transfer --dry-run --batch new --again -o json "+b.File(datedHeader+"@world,@fees,1 EUR,"+cell), `"effective_date":"`+day)
 	}
 	b.Want(exit.Usage, "file-transfer "+b.File(datedHeader+"@world,@fees,1 EUR,2023-11-30T25:00Z"), "invalid time")
 }

@@ -132,7 +132,7 @@ func TestForgottenBatchIsRefused(t *testing.T) {
 	}
 	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, "nothing new", "!warning")
 	o.want(fromShop+"--batch june --again", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
-	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
+	o.want(fromShop+"--batch july --again", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
 	o.want(fromShop+"--unchanged --dry-run", "pay.csv", payroll, exit.Usage, samePayments)
 	o.want(fromShop+"--global-ids --dry-run", "pay.csv", "id,to,amount\na,ana:eur,10\nb,ben:eur,20\n", exit.Usage, samePayments)
 
@@ -144,7 +144,7 @@ func TestForgottenBatchIsRefused(t *testing.T) {
 
 func TestSamePaymentsAreRefusedFor35Days(t *testing.T) {
 	o := newOffice(t)
-	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, "!warning")
+	o.want(fromShop+"--batch may --again", "pay.csv", payroll, exit.OK, "!warning")
 	o.day = 36
 	o.want(fromShop+"--dry-run", "copy.csv", payroll, exit.OK, "!warning")
 	o.day = 35

@@ -43,7 +43,7 @@ func TestRefusedRetryIsFinalWithinItsBatch(t *testing.T) {
 
 	// The next generation pays even under the same batch, and the older one then knows that.
 	o.want(carefully+"--batch again", "next.csv", next, exit.OK, "paid: 5.00 EUR")
-	o.want(carefully+"--again", "rest.csv", rest, exit.OK, "nothing new: 1 committed")
+	o.want(carefully+"--batch new", "rest.csv", rest, exit.OK, "nothing new: 1 committed")
 }
 
 func TestRetryUsesUpTheRefusedIDOnEveryCluster(t *testing.T) {
@@ -84,7 +84,7 @@ func TestReversalFindsRetries(t *testing.T) {
 
 	// The original file reverses both lines, and neither is paid again.
 	o.want("reverse --from shop:eur --batch may --file", "pay.csv", typoPayroll, exit.OK, "reversed: 35.00 EUR in 2 lines")
-	o.want(carefully+"--again", "rest.csv", rest, exit.Usage, "was refunded")
+	o.want(carefully+"--batch new --again", "rest.csv", rest, exit.Usage, "was refunded")
 }
 
 func TestMovedRefusalsAreNoticed(t *testing.T) {

@@ -31,7 +31,7 @@ type fileTransferArgs struct {
 	GlobalIDs   bool   // the id column holds bank-wide ids
 	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
 	Batch       string // "" means the file's name, if the file has not been run before
-	Again       bool   // pay the lines even if another batch has; without Batch, under a unique name
+	Again       bool   // pay the lines even if another batch has; play money needs no Batch
 	Unchanged   bool   // send the file even if its earlier runs cannot be looked up
 	Concurrency int    // transfers in flight
 	Unordered   bool   // do not preserve the order of lines that share an account
@@ -76,7 +76,8 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"Every run belongs to a batch, which pays each line once. To continue a batch, pass its name to --batch: finished lines are skipped, "+
 			"and lines added at the end are sent. With an id column, lines can also be sorted, inserted and removed. "+
 			"Nothing is sent if a line that was already sent has changed, if another batch has used one of the ids, "+
-			"or if another batch has run the same payments within 35 days. To pay such a file anyway, pass --batch NAME --again with a new name.\n\n"+
+			"or if another batch has run the same payments within 35 days. Without ids, half of that batch's payments count as the same. "+
+			"With other ids, the same payments and references are refused for five days. To pay such a file anyway, pass --batch NAME --again with a new name.\n\n"+
 			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
 			"file that you can fix and run. Its column retry_id identifies each line, which is then paid once, under any batch name and in any position.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
@@ -98,7 +99,7 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 	f.addReadingFlags(flags)
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file (default: the file's name)")
-	flags.BoolVar(&f.Again, "again", false, "pay the file even if another batch has paid it or used its ids; without --batch, every run is a new batch with a unique name")
+	flags.BoolVar(&f.Again, "again", false, "pay the file even if another batch has paid it or used its ids; needs a new name in --batch, except for numbered accounts without a currency")
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send a file without ids even if a cluster cannot be checked for earlier runs, and skip the id check; use only if the file is new, or is unchanged and has run only under this batch name")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
@@ -184,10 +185,14 @@ func runFileTransfer(ctx context.Context, a *app.App, f fileTransferArgs) error 
 		err = cmp.Or(run.Review(ctx), r.warnings.verdict())
 	}
 	if f.DryRun {
+		tellBadLines(a, r.v.BadLines)
 		r.result = run.Result()
 		return r.finishDryRun(run.Preview(), err)
 	}
 	if err == nil {
+		if f.isUnique() {
+			a.Tellf("new batch %s", r.v.Batch) // also with --quiet: only this name can continue the run
+		}
 		err = run.Begin(ctx)
 	}
 	if err != nil {
@@ -231,9 +236,6 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	}
 	if f.Batch, err = r.batchName(); err != nil {
 		return err
-	}
-	if r.args.isUnique() && !f.DryRun {
-		a.Tellf("new batch %s", f.Batch) // also with --quiet: only this name can continue the run
 	}
 	err = readTable(a, &f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
 		o.EarlierIDs = f.EarlierIDs

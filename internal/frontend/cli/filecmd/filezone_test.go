@@ -23,5 +23,5 @@ func TestTimesThatMoveWithoutAZoneGetANote(t *testing.T) {
 
 	// A bank that has chosen UTC gets none.
 	clitest.MustRun(t, o, "books", "zone", "UTC")
-	o.want(carefully+"--dry-run", "c.csv", datedHeader+midnight, exit.OK, "2022-12-31", "!"+note)
+	o.want(carefully+"--dry-run --batch c --again", "c.csv", datedHeader+midnight, exit.OK, "2022-12-31", "!"+note)
 }

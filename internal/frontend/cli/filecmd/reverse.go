@@ -39,9 +39,10 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 			"--id reports what it paid back the first time. If nothing is left, it is refused. "+
 			"Exit codes are the same as for \"raftbank transfer\".\n\n"+
 			"With --file instead of PAYMENT, it reverses every payment of one run of \"raftbank file-transfer\". Give the file as it "+
-			"was paid, with the same --batch and the same flags for reading it, and try --dry-run first. Lines that were not "+
+			"was paid, with the same --batch and the same flags for reading it, and try --dry-run first. "+
+			"If a later batch has run a file of the same name, --batch is required. Lines that were not "+
 			"sent are never paid. A refused line that was paid under its retry_id is reversed too. "+
-			"Lines that cannot be reversed are listed with the reason. Repeating the command tries "+
+			"Lines that cannot be reversed are listed with the reason, and stop a corrected file that has them. Repeating the command tries "+
 			"them again, and reverses nothing twice. A line with an effective date is reversed on that date, unless you give "+
 			"--effective-date. If its period is closed or the token lacks the right accounts, it is reversed today, with a warning. "+
 			"A reversal cannot be undone, so reopen the period first if you want to correct it. Nothing is sent unless the token permits every line.\n\n"+

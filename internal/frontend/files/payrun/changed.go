@@ -100,7 +100,7 @@ func (r *Run) refuseChanged(ctx context.Context) error {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
 	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
-		Hint("%s. To %s", restore, r.payAgain())
+		Steps(restore, r.correctionAdvice(), "to "+r.payAgain())
 }
 
 // skippedAdvice is for a batch that left out invalid lines, which kept their positions. A file in which

@@ -3,8 +3,9 @@
 //
 // The rule: a line is paid a second time only with --again. A run that cannot be sure sends nothing,
 // and prints the command that settles it. numbering.go gives the lines their ids. usedids.go finds
-// ids that another batch has used, and repeats.go files without such ids that another batch has run.
-// rerun.go and undone.go check a batch that has run before. The section below covers refused lines,
+// ids that another batch has used, repeats.go files without such ids that another batch has run, and
+// copies.go edited copies of either. rerun.go, undone.go and stillpaid.go check a batch that has run
+// or was undone, and advice.go says how to go on. The section below covers refused lines,
 // and docs/reference/file-batches.md lists what cannot be detected.
 //
 // Package payfile has read the file before. A run passes over it twice, one window of lines at a

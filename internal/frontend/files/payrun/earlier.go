@@ -142,6 +142,10 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := r.findGarbledIDs(ctx, lines, known); err != nil || r.reversing {
 		return err
 	}
+	r.notePaid(lines, known)
+	if err := cmp.Or(r.findSampled(ctx, lines), r.findStillPaid(ctx, lines)); err != nil {
+		return err
+	}
 	return cmp.Or(r.findUsedIDs(ctx, lines, known), r.findUndone(ctx, lines, retries), r.lookUpOrigin(ctx, lines), r.compareTexts(ctx, lines))
 }
 

@@ -7,12 +7,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"raftbank/client"
 	"raftbank/internal/text/human"
 )
 
 // markEach writes a marker for each of some ids. A marker is a cancellation, so the client paces them.
-func (r *Run) markEach(ctx context.Context, ids []client.ID, mark func(context.Context, client.ID) error) error {
+func (r *Run) markEach[ID any](ctx context.Context, ids []ID, mark func(context.Context, ID) error) error {
 	defer r.host.Progress("")
 	group, running := errgroup.WithContext(ctx)
 	group.SetLimit(r.o.Concurrency)

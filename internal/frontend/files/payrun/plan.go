@@ -46,6 +46,8 @@ type line struct {
 
 	above bank.PaymentsDigest // of the lines above it; only while the plan is made
 
+	hash bank.LineHash // of its payment, in a file without ids; only while the plan is made
+
 	invalidTerms error  // why the bank would refuse the line's terms in a new transfer
 	writtenDate  string // the effective date before it was converted to the bank's time zone
 }
@@ -93,6 +95,9 @@ type plan struct {
 	retries   retryFindings
 	digest    bank.PaymentsDigest // identifies the file's payments; see addToDigest
 	batchPaid Totals              // what all runs of the batch have paid; Send adds to it
+
+	fingerprint fingerprint
+	exposure    exposure
 
 	// These fields cover only the lines that have no outcome yet.
 	badTerms  payfile.Problems
@@ -161,6 +166,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		for _, p := range transfers {
 			// These precede the look-up, which may replace the line with its retry.
 			p.above = r.plan.digest
+			r.plan.numbered = r.plan.numbered && p.Founding()
 			r.addToDigest(p)
 			r.plan.history.addDate(p.EffectiveDate)
 		}
@@ -199,9 +205,6 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 // of the line's terms or of the token.
 func (r *Run) count(ctx context.Context, p *line) {
 	r.plan.retries.local = r.plan.retries.local || !p.hasSharedID()
-	if !p.Founding() {
-		r.plan.numbered = false
-	}
 	r.noteCourseAccounts(p)
 	if !p.finishedAt.IsZero() {
 		if p.refused == nil && p.transfer.EffectiveDate != p.EffectiveDate {

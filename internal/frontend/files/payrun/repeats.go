@@ -27,7 +27,9 @@ func (r *Run) addToDigest(p *line) {
 	if p.transfer.From.OfBank() && p.transfer.To.OfBank() { // a customer account implies its currency
 		currency = string(p.transfer.Currency)
 	}
-	r.plan.digest.Add(p.From, p.To, p.Amount.Canonical(places), currency)
+	payment := []string{p.From, p.To, p.Amount.Canonical(places), currency}
+	r.plan.digest.Add(payment...)
+	r.addToFingerprint(p, payment)
 }
 
 // repeatGuard has what a run has found of other batches, and the markers that it has yet to write. In
@@ -42,8 +44,11 @@ type repeatGuard struct {
 	samePayments time.Time // it ran these payments within bank.RepeatDays, and this run begins a batch
 	overtaken    time.Time // it began to run the file after this batch had
 	namesake     time.Time // it ran a file of this name, and this run begins the file's default batch
+	otherIDs     time.Time // it, or this batch, ran these payments and references under other ids
+	copied       bank.Copy // it ran many of these lines, and this run begins a batch
 
 	sameAsBefore bool // this batch has run a file with the same payments
+	listed       bool // this batch has run a file with the same payments or name
 
 	lists       []bank.BatchList // the lists to which markRepeats adds the batch
 	namedIsOwed bool             // markRepeats must call MarkNamed
@@ -68,6 +73,9 @@ func (r *Run) findRepeats(ctx context.Context) error {
 	// A user who is trying out the bank should see only transfers in datastore, and no markers.
 	g.paidIsOwed = !r.isCasual()
 	listed, err := r.findOtherBatches(ctx)
+	if err == nil {
+		err = r.findCopies(ctx)
+	}
 	if err != nil || r.continues() || g.sameAsBefore {
 		return err
 	}
@@ -122,6 +130,7 @@ func (r *Run) findOtherBatches(ctx context.Context) (listed int, err error) {
 		g.samePayments = place.Other
 	}
 	named, err := byName.Find(ctx, r.batch, r.numbering.column())
+	g.listed = place.Listed || named.Listed
 	switch {
 	case named.Listed || r.continues():
 		g.overtaken = cmp.Or(named.Other, g.overtaken)
@@ -131,15 +140,12 @@ func (r *Run) findOtherBatches(ctx context.Context) (listed int, err error) {
 	return place.Batches, err
 }
 
-// continueOther is the advice for a user who may have meant another batch. The markers do not store
-// its name, so no command can be printed. With "--batch NAME", a pasted one would begin a new batch.
-const continueOther = "to continue that run, repeat its command with the same --batch, or with the name that --again printed. " +
-	"Without either, a batch is named after its file. To check a name first, add --dry-run, which must report lines from earlier runs"
-
-// refuseNamed returns the error for a file that was run under a named batch, and now has none.
-func (r *Run) refuseNamed() error {
-	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, timeText(r.repeats.named)).
-		Steps(continueOther, "to "+r.payAgain())
+// refuseCopy returns the error for a file that another batch seems to have run. The arguments say why.
+func (r *Run) refuseCopy(format string, args ...any) *exit.Error {
+	if r.isPlayMoney() {
+		return exit.Usagef(format, args...).Steps(continueOther, "to "+r.payAgain())
+	}
+	return exit.Usagef(format, args...).Steps(continueOther, r.correctionAdvice(), "to "+r.payAgain())
 }
 
 // checkRepeats refuses lines that another batch may have paid.
@@ -153,14 +159,15 @@ func (r *Run) checkRepeats() error {
 			Steps("if the original file ran as two batches, these lines have been paid, so delete this file",
 				"if they are for another period, run: "+r.newBatchCommand())
 	case !g.samePayments.IsZero():
-		e = exit.Usagef("another batch ran a file with the same payers, payees and amounts on %s", timeText(g.samePayments)).
-			Steps(continueOther, "to "+r.payAgain())
+		e = r.refuseCopy("another batch ran a file with the same payers, payees and amounts on %s", timeText(g.samePayments))
 	case !g.overtaken.IsZero() && r.plan.open > 0:
 		e = exit.Usagef("%s, and may have paid the remaining lines of batch %s", g.overtakenText(), r.batch.Name).
 			Steps("if it made other payments, and those lines are still due, run: " + r.host.AgainCommand(r.batch.Name))
 	case !g.namesake.IsZero():
-		e = exit.Usagef("a file of this name ran under a named batch on %s, and may have paid some of these lines", timeText(g.namesake)).
-			Steps(continueOther, "to "+r.payAgain())
+		e = r.refuseCopy("a file of this name ran under a named batch on %s, and may have paid some of these lines", timeText(g.namesake))
+	case !g.copied.Ran.IsZero():
+		e = r.refuseCopy("this may be a corrected copy, because another batch ran some of the same payments on %s, such as line %d",
+			timeText(g.copied.Ran), r.plan.fingerprint.sampled[g.copied.Line])
 	default:
 		return nil
 	}
@@ -203,7 +210,7 @@ func (r *Run) markRepeats(ctx context.Context) error {
 	if g.paidEarlier {
 		r.markPaid(ctx, client.Committed)
 	}
-	return nil
+	return r.markFingerprint(ctx)
 }
 
 // markPaid writes the "paid" marker as soon as a line may have been paid.

@@ -13,6 +13,9 @@ import (
 // and only that line would be paid. Options.Rejected is allowed for a file whose lines are all
 // finished, because that pays nothing. Call it after Check.
 func (r *Run) CheckRerun() error {
+	if err := cmp.Or(r.checkStillPaid(), r.checkAgain(), r.checkChangedIDs()); err != nil {
+		return err
+	}
 	open, removed, last := r.linesLeft(), r.plan.removed, r.plan.last
 	if last.IsZero() && r.numbering != byFileID { // with other ids, the same name is next month's file
 		last = r.marked
@@ -25,7 +28,7 @@ func (r *Run) CheckRerun() error {
 	}
 	exempt := r.o.BatchGiven || r.o.Again || r.o.GlobalIDs || r.o.Unchanged
 	if !exempt && r.plan.open > 0 && !r.repeats.named.IsZero() {
-		return r.refuseNamed()
+		return r.refuseCopy("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, timeText(r.repeats.named))
 	}
 	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
 		return nil
@@ -36,21 +39,39 @@ func (r *Run) CheckRerun() error {
 	if refused := r.summary.Total - committed - open; refused > 0 {
 		text += fmt.Sprintf(", %s refused", human.Count(refused))
 	}
-	if open == 0 && committed < r.summary.Total && !r.isCasual() {
-		return exit.Usagef("%s; nothing was sent", text).Steps(
-			"to write the refused lines to a file for a retry, run: "+r.resumeCommand()+" --rejected FILE",
-			"to "+r.payAgain())
-	}
-	if open == 0 {
+	switch g := &r.repeats; {
+	case open == 0 && r.isCasual():
 		return exit.Usagef("%s; nothing was sent", text).Steps("to pay it again, run: " + r.newBatchCommand())
-	}
-	if g := &r.repeats; !g.overtaken.IsZero() {
+	case open == 0:
+		return r.refuseFinished(text + "; nothing was sent")
+	case !g.overtaken.IsZero():
 		return exit.Usagef("%s, %s left. But %s, and may have paid those; nothing was sent now", text, human.Count(open), g.overtakenText()).
 			Steps("to " + r.payAgain())
 	}
 	return exit.Usagef("%s, %s left; nothing was sent now", text, human.Count(open)).Steps(
 		"to send the remaining lines, run: "+r.resumeCommand(),
 		"to "+r.payAgain())
+}
+
+// checkAgain refuses --again without a batch name, with which a script that repeats a failed command
+// would pay the file every time.
+func (r *Run) checkAgain() error {
+	if !r.o.Again || r.o.BatchGiven || r.isTrial() {
+		return nil
+	}
+	r.plan.exposure.vague = true // this run has a batch of its own, so it knows of no other
+	return exit.Usagef("--again needs --batch NAME, so that repeating the command pays nothing twice; nothing was sent").Steps(
+		"to pay the file once, or to finish an earlier run, omit --again",
+		"to "+r.payAgain())
+}
+
+// refuseFinished returns the error for a batch that has sent every line.
+func (r *Run) refuseFinished(message string) error {
+	first := "to see its result, run: " + r.resumeCommand()
+	if r.summary.AlreadyCommitted < r.summary.Total {
+		first = r.retryAdvice()
+	}
+	return exit.Usagef("%s", message).Steps(first, "to "+r.payAgain())
 }
 
 // checkFinished refuses --again for a batch that has nothing left to send. Its user expects payments.
@@ -60,11 +81,11 @@ func (r *Run) checkFinished() error {
 	}
 	counts := fmt.Sprintf("%s committed, %s refused; nothing was sent",
 		human.Count(r.summary.AlreadyCommitted), human.Count(r.summary.Total-r.summary.AlreadyCommitted))
-	seeResult := "to see its result, run: " + r.resumeCommand()
 	if r.onlyRetries() || r.o.GlobalIDs {
-		return exit.Usagef("the lines of this file pay once in any batch, and all have been sent: %s", counts).Steps(seeResult)
+		return exit.Usagef("the lines of this file pay once in any batch, and all have been sent: %s", counts).
+			Steps("to see its result, run: " + r.resumeCommand())
 	}
-	return exit.Usagef("batch %s has already finished: %s", r.batch.Name, counts).Steps(seeResult, "to "+r.payAgain())
+	return r.refuseFinished(fmt.Sprintf("batch %s has already finished: %s", r.batch.Name, counts))
 }
 
 // refuseRemoved returns the error for a file that has fewer lines than its batch has sent.
@@ -85,6 +106,9 @@ func (r *Run) refuseRemoved() error {
 // isPlayMoney reports whether the file has only numbered accounts, and those have no currency.
 func (r *Run) isPlayMoney() bool { return r.plan.numbered && r.o.Topology.Currency == 0 }
 
+// isTrial reports whether no real money moves.
+func (r *Run) isTrial() bool { return r.isPlayMoney() || r.o.Demo }
+
 // isCasual reports whether the file has play money and no batch name. Its user is trying out the bank,
 // and usually edits the file in order to send all of it again.
 func (r *Run) isCasual() bool { return r.isPlayMoney() && !r.o.BatchGiven && !r.o.GlobalIDs }
@@ -99,29 +123,4 @@ func (r *Run) refuseEdited() error {
 	}
 	// The bank cannot tell lines that were added later from those that a run did not reach.
 	return e.Steps("if that run did not finish, undo the changes and continue it: "+r.resumeCommand(), again)
-}
-
-// payAgain returns the advice to use newBatchCommand, without its leading "to".
-func (r *Run) payAgain() string {
-	if r.file.Retries > 0 {
-		return "pay every line without a retry_id again, run: " + r.newBatchCommand()
-	}
-	return "pay the whole file again, run: " + r.newBatchCommand()
-}
-
-// newBatchCommand returns the command that pays the file as a new batch. For real money it spells out
-// the batch's name, so that repeating the command by mistake pays nothing twice.
-func (r *Run) newBatchCommand() string {
-	switch {
-	case r.isPlayMoney() && !r.o.GlobalIDs:
-		return r.host.AgainCommand("")
-	case r.o.BatchGiven && r.isNew():
-		return r.host.AgainCommand(r.batch.Name)
-	}
-	return r.host.AgainCommand(datedName(r.batch.Name, r.o.Now()))
-}
-
-// isNew reports whether the batch is known to have sent nothing.
-func (r *Run) isNew() bool {
-	return r.started == "" && (r.numbering.isShared() || !r.plan.retries.begun && !r.continues())
 }

@@ -51,6 +51,8 @@ type Reversal struct {
 	unsent   int         // lines that a continuation of the run would send
 	reversed Totals
 
+	failedBefore []bank.FailedUndo // the open records of the batch's payments
+
 	today      payfile.Problems // dated lines that cannot be reversed on their dates
 	closedFrom string           // the earliest of their dates that is in a closed period
 	denied     payfile.Problems // lines that the token may not reverse
@@ -80,6 +82,7 @@ type payment struct {
 	bank.PaidLine
 	line           int
 	lineID         string
+	reference      string
 	payer, payee   string // the names of its accounts
 	currency       client.Currency
 	committedNs    int64
@@ -110,7 +113,7 @@ func (p *payment) fail(err error) {
 
 func (p *payment) append(r spool.Record) spool.Record {
 	return r.Uint(uint64(p.line), uint64(p.From), uint64(p.To), p.Left.Hi, p.Left.Lo, uint64(p.committedNs), p.Refusals).
-		Text(string(p.Key[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail, p.date)
+		Text(string(p.Key[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail, p.date, p.reference)
 }
 
 func parsePayment(f *spool.Fields) payment {
@@ -119,7 +122,7 @@ func parsePayment(f *spool.Fields) payment {
 	p.Left.Hi, p.Left.Lo, p.committedNs, p.Refusals = f.Uint(), f.Uint(), int64(f.Uint()), f.Uint()
 	p.Key, p.lineID, p.payer, p.payee = client.ID(f.Bytes()), f.Text(), f.Text(), f.Text()
 	p.currency, p.reason, p.detail = client.Currency(f.Text()), f.Text(), f.Text()
-	p.date = f.Text()
+	p.date, p.reference = f.Text(), f.Text()
 	return p
 }
 
@@ -161,9 +164,18 @@ func (v *Reversal) Send(ctx context.Context) error {
 	}
 	for ctx.Err() == nil {
 		before := v.summary.Reversed.Lines + v.summary.AlreadyReversed
-		if err := v.pass(ctx); err != nil || v.summary.Reversed.Lines+v.summary.AlreadyReversed == before {
+		if err := v.pass(ctx); err != nil {
 			return err
 		}
+		if v.summary.Reversed.Lines+v.summary.AlreadyReversed == before {
+			break
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err := v.recordFailedUndos(ctx); err != nil {
+		v.run.host.Warnf(report.WarnUnchecked, "cannot record which lines are still paid, so repeat this command before you pay a corrected file: %v", err)
 	}
 	return nil
 }

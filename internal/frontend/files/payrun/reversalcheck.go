@@ -26,6 +26,9 @@ func (v *Reversal) Check(ctx context.Context) error {
 	if err == nil {
 		err = v.checkMatch()
 	}
+	if err == nil {
+		err = v.checkLaterBatch(ctx)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was reversed", v.o.Batch)
@@ -108,6 +111,22 @@ func (v *Reversal) checkMatch() error {
 	return nil
 }
 
+// checkLaterBatch asks for the batch's name if a later batch has run a file of the same name, which
+// may well have had the same payments.
+func (v *Reversal) checkLaterBatch(ctx context.Context) error {
+	r := v.run
+	if r.o.BatchGiven || r.isTrial() || r.o.GlobalIDs || r.onlyRetries() {
+		return nil
+	}
+	place, err := r.bank.files.BatchesOfName(r.o.OwnName).Find(ctx, r.batch, r.numbering.column())
+	if err != nil || place.Other.IsZero() {
+		return err
+	}
+	return exit.Usagef("another batch ran a file named %s on %s, so --batch must say which one to undo", r.o.OwnName, timeText(place.Other)).Steps(
+		"to undo that run, add the --batch that it had",
+		fmt.Sprintf("to undo the earlier batch, which ran on %s, run: %s", timeText(r.plan.last), r.resumeCommand()))
+}
+
 // survey fills open with the lines' payments, and counts the other lines.
 func (v *Reversal) survey(ctx context.Context) error {
 	seen := 0
@@ -126,6 +145,9 @@ func (v *Reversal) survey(ctx context.Context) error {
 			return err
 		}
 		if err := v.readRefunds(ctx, payments); err != nil {
+			return err
+		}
+		if err := v.findFailedUndos(ctx, payments); err != nil {
 			return err
 		}
 		for _, p := range payments {
@@ -197,7 +219,7 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 func (v *Reversal) paymentOf(p *line, t *client.Transfer, committed time.Time) *payment {
 	return &payment{
 		PaidLine: bank.PaidLine{Key: p.transfer.ID, From: t.From, To: t.To, Left: t.Amount},
-		line:     p.Line, lineID: p.ID, payer: p.From, payee: p.To,
+		line:     p.Line, lineID: p.ID, reference: p.Reference, payer: p.From, payee: p.To,
 		currency: cmp.Or(t.Currency, client.Currency(v.o.Topology.Currency.String())), committedNs: committed.UnixNano(), date: t.EffectiveDate,
 	}
 }

@@ -65,7 +65,7 @@ func (v *Reversal) ending(reasons map[string]int) error {
 		return exit.Errorf(client.CodeRefused, "%s of batch %s %s: lines have been removed from %s", human.Plural(s.NotInFile, "payment"), s.Batch, not, v.o.Name).
 			Hint("restore the file as it was paid, then run: %s", again)
 	case s.NotReversed.Lines > 0:
-		return failure(client.CodeRefused).Hint("reverse a single payment with raftbank reverse ID, or remove the causes and run: %s", again)
+		return failure(client.CodeRefused).Hint("the listed lines are still paid. Reverse a single payment with raftbank reverse ID, or remove the causes and run: %s", again)
 	default:
 		return nil
 	}

@@ -52,6 +52,8 @@ type Host interface {
 	Command(batch string) string
 	// AgainCommand is Command with --again. The name may be empty.
 	AgainCommand(batch string) string
+	// ReverseCommand returns the command that reverses one payment.
+	ReverseCommand(payment client.ID) string
 	// RejectedCommand returns the command that runs the file of refused lines.
 	RejectedCommand() string
 	// RestartAdvice says how to bring back clusters that did not answer. It may be empty.

@@ -22,6 +22,8 @@ type undoneLines struct {
 	reversed int              // the first line that was reversed with its file, or 0
 	refunded payfile.Problems // retries of which nothing is left
 	refused  payfile.Problems // unpaid lines of a rejected file whose batch was undone
+
+	stillPaid payfile.Problems // see findStillPaid
 }
 
 // findUndone examines a window's lines and retries, once they have been looked up.

@@ -70,6 +70,7 @@ func (r *Run) findSeen(ctx context.Context, lines []*line) error {
 	markers, err := r.bank.transfers.Probe(ctx, ids...)
 	for i := range markers {
 		if bank.IsUsed(markers[i]) {
+			r.plan.exposure.vague = true
 			r.plan.used.Add(lines[i].Line, fmt.Sprintf("the id %s was sent on %s", human.Quote(lines[i].ID), markers[i].Result.When()))
 		}
 	}
@@ -133,6 +134,7 @@ func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
 	known, err := r.bank.transfers.Probe(ctx, ids...)
 	for i, k := range known {
 		if p := asked[i]; k.Other != nil && k.Other.Transfer.From == p.transfer.From && k.Other.Transfer.To == p.transfer.To {
+			r.plan.exposure.vague = true
 			r.noteUsed(p, k.Other)
 		} else if k.Result.Reason == client.ReasonCancelled && !r.o.GlobalIDs {
 			r.plan.cancelled.Add(p.Line, fmt.Sprintf("the id %s was cancelled on %s", human.Quote(p.ID), k.Result.When()))
@@ -178,6 +180,9 @@ func (r *Run) replanIfUsed(ctx context.Context) error {
 
 // refuseUsed returns the error for the lines in plan.used.
 func (r *Run) refuseUsed() error {
+	if err := r.checkChangedIDs(); err != nil {
+		return err
+	}
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.used.First)
 	others := "to pay only the other lines, delete the listed ones"
 	// Releases up to 0.10.0 did not record their ids for other batches, so the list may be incomplete.
@@ -188,7 +193,6 @@ func (r *Run) refuseUsed() error {
 		others = fmt.Sprintf("line %d was reversed, and later lines may have been too. Delete only the lines that are still paid, and give the others new ids", line)
 	}
 	return exit.Usagef("%s has %s that another batch has used; nothing was sent", r.o.Name, human.Plural(r.plan.used.Count, "id")).Steps(
-		"to continue that batch, or to write its refused lines to a --rejected file, pass its name to --batch. By default, a batch is named after its file",
-		others,
-		"if the ids only number the rows or the payees, or the lines are due again, pay the whole file again with: "+r.newBatchCommand())
+		continueOther, others, r.correctionAdvice(),
+		"if the ids only number the rows or the payees, or the lines are due again, "+r.payAgain())
 }
