@@ -37,11 +37,11 @@ func (a *API) transferRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "getTransfer", Method: http.MethodGet, Path: "/v1/transfers/{id}", Summary: "Get a transfer",
 		Description: "Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. " +
-			"To rule that out, cancel the transfer.",
+			"To rule that out, cancel the transfer. If no transfer has the id, it may name a line of a payment file, unless it is a number or the token has an owner.",
 	}, []string{codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations}, withMissingNames(onTransfer(a.payments.Payment)))
 	route(api, huma.Operation{
 		OperationID: "cancelTransfer", Method: http.MethodDelete, Path: "/v1/transfers/{id}", Summary: "Cancel a transfer",
-		Description: "Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed.",
+		Description: "Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed, or the line of a payment file that the id names.",
 	}, []string{codeCommitted, codeNoTransfer, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown}, onTransfer(a.payments.Cancel))
 	route(api, huma.Operation{
 		OperationID: "eraseTransferText", Method: http.MethodDelete, Path: "/v1/transfers/{id}/text", Summary: "Erase a transfer's reference and metadata",

@@ -1,6 +1,7 @@
 package filecmd_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -101,6 +102,31 @@ func TestLineDoesNotStandForAnotherPayment(t *testing.T) {
 	require.ErrorIs(t, err, client.ErrNotFound)
 	_, err = bank.New(o, nil).Cancel(t.Context(), ben, "dec-ben")
 	require.NoError(t, err)
+}
+
+// silentCluster is a bank whose look-ups fail, as they do while any cluster is down.
+type silentCluster struct{ app.Backend }
+
+func (silentCluster) LookUp(context.Context, []client.Transfer) ([]client.Known, error) {
+	return nil, &client.Error{Code: client.CodeUnavailable, Message: "C2 did not answer"}
+}
+
+func TestLineThatCannotBeLookedUp(t *testing.T) {
+	o := newOffice(t)
+	b := clitest.Teller{T: t, Bank: silentCluster{o}}
+
+	// Single transfers do not depend on it.
+	b.Want(exit.OK, "transfer shop:eur ana:eur 1.00 --id order", "could not check whether a file has paid this id")
+	b.Want(exit.OK, "get-transfer order")
+	b.Want(exit.OK, "resolve order")
+	b.Want(exit.Refused, "cancel order", "too late")
+
+	// No command claims that an id has paid nothing.
+	b.Want(exit.Unavailable, "get-transfer other")
+	b.Want(exit.Unavailable, "resolve other")
+	b.Want(exit.Unknown, "cancel other", "a file may have paid this id", "cancel it again")
+	b.Want(exit.Refused, "resolve other", "cancelled")
+	o.teller().Want(exit.OK, "cancel other")
 }
 
 func TestFileWithACancelledIDIsRefused(t *testing.T) {
