@@ -29,7 +29,6 @@ func TestFileDates(t *testing.T) {
 	for name, test := range map[string]func(clitest.Teller){
 		"reversal on the line's date": testReversalOnOwnDate,
 		"reversal of a closed period": func(b clitest.Teller) { testReversalOfClosedPeriod(b, closed) },
-		"reversal on another day":     testReversalOnAnotherDay,
 		"rights":                      testRightsOfAFile,
 		"two date columns":            testTwoDateColumns,
 		"unused dates":                testUnusedDates,
@@ -67,35 +66,21 @@ func testReversalOnOwnDate(b clitest.Teller) {
 func testReversalOfClosedPeriod(b clitest.Teller, file string) {
 	command := "reverse --batch closed --file " + file
 	b.Want(exit.Refused, command+" --effective-date 2019-07-01 --dry-run", "period_locked")
-	b.Want(exit.OK, command+" --dry-run", "first run: raftbank books reopen 2019-06-01")
-	b.Want(exit.OK, command+" -q", "1 line will be reversed in today's books", "closed through 2019-12-31")
+	b.Want(exit.Refused, command+" --dry-run", "raftbank books reopen 2019-06-01")
+
+	// Only the line of the open period is reversed.
+	b.Want(exit.Refused, command+" -q", "period_locked", "--effective-date "+today(b))
+	b.Has(map[string]string{"old:eur": "500"})
+
+	b.Want(exit.OK, command+" --effective-date "+today(b))
 	wantDatedBalance(b, "old:eur", "2020-06-01", "5.00")
 	b.Has(map[string]string{"old:eur": "0"})
 }
 
-func testReversalOnAnotherDay(b clitest.Teller) {
-	b.Open("da:eur", "db:eur")
-	b.Want(exit.OK, "transfer @world da:eur 10")
-	const first = datedHeader + "da:eur,db:eur,1,2022-03-01\n"
-	file := b.File(first+"da:eur,db:eur,2,2022-04-01\nda:eur,db:eur,3,2022-05-01\n") + " --batch days"
-	b.Want(exit.OK, "file-transfer "+file)
-	// Like 0.3.0, a clerk reverses a dated line today.
-	clerk := clitest.Teller{T: b.T, Bank: withRights{b.Bank}}
-	clerk.Want(exit.Refused, "reverse --batch days --file "+b.File(first)+" --token-file "+b.File("read,transfer"))
-	for _, flags := range []string{" --dry-run", " -q", " -o json"} {
-		b.Want(exit.OK, "reverse --file "+file+flags, "reversal of 1 line is booked on another day", ":2: reversed on 20", "instead of 2022-03-01")
-	}
-	b.Want(exit.OK, "reverse --effective-date 2022-04-01 --file "+file, "reversal of 2 lines", ":2: reversed", ":4: reversed")
-
-	file = b.File("da:eur,db:eur,1\n") + " --batch undated"
-	b.Want(exit.OK, "file-transfer "+file)
-	for range 2 {
-		code, out := clitest.RunLine(b.T, b.Bank, "reverse --effective-date 2022-05-01 --file "+file)
-		if code != exit.OK || strings.Contains(out, "another day") {
-			b.Errorf("want no warning of another day: exit %d\n%s", code, out)
-		}
-	}
-	b.Want(exit.OK, "reverse --file "+file, ":1: reversed on 2022-05-01 instead of 20")
+func today(b clitest.Teller) string {
+	chart, err := b.Bank.Books().Chart(b.Context())
+	require.NoError(b.T, err)
+	return chart.Today
 }
 
 // withRights confirms every token, with the rights that its text lists.
@@ -121,7 +106,9 @@ func testRightsOfAFile(b clitest.Teller) {
 	b.Want(exit.OK, "file-transfer "+file)
 	clerk.Want(exit.OK, "file-transfer "+file+token, "2 already done")
 	clerk.Want(6, "reverse --dry-run --effective-date 2022-02-01 --file "+file+token)
-	clerk.Want(exit.OK, "reverse --file "+file+token, "1 line will be reversed in today's books", "requires the right accounts")
+	clerk.Want(6, "reverse --file "+file+token, "requires the right accounts", "--effective-date "+today(b))
+	b.Has(map[string]string{"rb:eur": "300"})
+	clerk.Want(exit.OK, "reverse --file "+file+token+" --effective-date "+today(b))
 	wantDatedBalance(b, "rb:eur", "2022-01-05", "2.00")
 }
 

@@ -124,7 +124,7 @@ func TestLineThatCannotBeLookedUp(t *testing.T) {
 	// No command claims that an id has paid nothing.
 	b.Want(exit.Unavailable, "get-transfer other")
 	b.Want(exit.Unavailable, "resolve other")
-	b.Want(exit.Unknown, "cancel other", "a file may have paid this id", "cancel it again")
+	b.Want(exit.Unknown, "cancel other", "a file may have paid this id", "raftbank cancel other")
 	b.Want(exit.Refused, "resolve other", "cancelled")
 	o.teller().Want(exit.OK, "cancel other")
 }

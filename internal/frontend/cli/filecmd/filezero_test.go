@@ -30,6 +30,13 @@ func TestLineWithAnAmountOfZeroIsSkipped(t *testing.T) {
 	}
 }
 
+func TestFileWithAZeroIsUndoneWithoutNamingItsBatch(t *testing.T) {
+	o := newOffice(t)
+	const file = "to,amount\nana:eur,1.00\nben:eur,0\n"
+	o.want(fromShop, "a.csv", file, exit.OK)
+	o.want("reverse --fail-on-warning --from shop:eur --file", "a.csv", file, exit.OK, "1.00 EUR in 1 line")
+}
+
 func TestRefusedLineThatIsSetToZeroIsSkipped(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--batch b", "a.csv", "to,amount\nana:eur,1.00\nben:eur,5000.00\n", exit.Refused)

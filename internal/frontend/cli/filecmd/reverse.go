@@ -44,8 +44,8 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 			"sent are never paid. A refused line that was paid under its retry_id is reversed too. "+
 			"Lines that cannot be reversed are listed with the reason, and stop a corrected file that has them. Repeating the command tries "+
 			"them again, and reverses nothing twice. A line with an effective date is reversed on that date, unless you give "+
-			"--effective-date. If its period is closed or the token lacks the right accounts, it is reversed today, with a warning. "+
-			"A reversal cannot be undone, so reopen the period first if you want to correct it. Nothing is sent unless the token permits every line.\n\n"+
+			"--effective-date. If its period is closed, it is not reversed until you reopen the period or give another date. "+
+			"Nothing is sent unless the token permits every line.\n\n"+
 			"Exit codes with --file, in order of precedence: 2 the file is invalid or does not identify a run that paid something; "+
 			"130 interrupted; 5 an outcome is unknown; 6 the token does not permit it; 4 a cluster was unavailable; "+
 			"3 a payment was not reversed; 0 everything that was paid is reversed.",
@@ -157,19 +157,6 @@ func runFileReversal(ctx context.Context, a *app.App, f fileTransferArgs, o payc
 	defer r.reversal.Close()
 	if err := r.reversal.Check(ctx); err != nil {
 		return r.nothingReversed(err)
-	}
-	if warning := r.reversal.DateWarning(); warning != "" {
-		remedy := "use a token with the right accounts"
-		if day := r.reversal.ClosedFrom(); day != "" {
-			remedy = "first run: " + a.Command("books reopen %s", day)
-		}
-		r.warnings.add(report.WarnDates, warning)
-		a.Tellf("warning: a reversal cannot be undone. To reverse each line on its own date, %s", remedy)
-		a.Tellf("to move a reversal afterwards, transfer its amount again on the reversal's date, and back with the payment's --effective-date")
-		if !f.DryRun && !f.FailOnWarning && canAsk(a, &f.tableArgs) && !seemsScripted(a) && !a.AskYes(ctx, "Continue?") {
-			return r.nothingReversed(exit.Usagef("the date was not confirmed; nothing was reversed").
-				Hint("reopen the period, use a token with the right accounts, or choose a day with --effective-date"))
-		}
 	}
 	if err := r.warnings.verdict(); err != nil {
 		return r.nothingReversed(err)

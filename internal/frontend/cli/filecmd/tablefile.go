@@ -202,14 +202,6 @@ func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v
 	return v
 }
 
-func canAsk(a *app.App, t *tableArgs) bool {
-	return t.File != "-" && app.IsTerminal(a.In) && app.IsTerminal(a.Err)
-}
-
-// seemsScripted reports whether a script may be running the command, even on a terminal. Some
-// questions are then only warnings, so that the script does not wait for an answer.
-func seemsScripted(a *app.App) bool { return a.Quiet || !app.IsTerminal(a.Screen) }
-
 // tellBadLines prints the first bad lines, unless they are part of the JSON output.
 func tellBadLines(a *app.App, lines []string) {
 	if a.Format.IsJSON() {

@@ -53,10 +53,8 @@ type Reversal struct {
 
 	failedBefore []bank.FailedUndo // the open records of the batch's payments
 
-	today      payfile.Problems // dated lines that cannot be reversed on their dates
-	closedFrom string           // the earliest of their dates that is in a closed period
+	closedFrom string           // the earliest date of a reversal that is in a closed period
 	denied     payfile.Problems // lines that the token may not reverse
-	otherDay   payfile.Problems // lines that are already reversed, on another day
 	early      int              // refunds that are dated before their payments
 }
 

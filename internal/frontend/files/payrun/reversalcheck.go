@@ -37,7 +37,6 @@ func (v *Reversal) Check(ctx context.Context) error {
 		e.Err.Message += "; nothing was reversed"
 		return e
 	}
-	v.warnOfOtherDays()
 	if text := v.run.unprovenText(); text != "" {
 		v.run.host.Warnf(report.WarnMovedLines, "%s. This command reverses what the retry paid", text)
 	}
@@ -151,9 +150,6 @@ func (v *Reversal) survey(ctx context.Context) error {
 			return err
 		}
 		for _, p := range payments {
-			if err := v.compareDay(ctx, p); err != nil {
-				return err
-			}
 			if err := v.chooseTerms(ctx, p); err != nil {
 				return err
 			}
@@ -202,7 +198,7 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 			}
 		case p.finishedAt.IsZero():
 			v.summary.NotSent++
-			if p.refusal == nil || p.missing() {
+			if (p.refusal == nil || p.missing()) && !v.run.skips(p) {
 				v.unsent++
 			}
 		default:

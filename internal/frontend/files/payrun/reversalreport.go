@@ -64,6 +64,10 @@ func (v *Reversal) ending(reasons map[string]int) error {
 	case s.NotInFile > 0:
 		return exit.Errorf(client.CodeRefused, "%s of batch %s %s: lines have been removed from %s", human.Plural(s.NotInFile, "payment"), s.Batch, not, v.o.Name).
 			Hint("restore the file as it was paid, then run: %s", again)
+	case v.closedFrom != "":
+		return failure(client.CodeRefused).Steps(
+			"to correct the closed period, repeat this command after: raftbank books reopen "+v.closedFrom,
+			"to reverse those lines in today's books, repeat it with --effective-date "+v.run.calendar.chart.Today)
 	case s.NotReversed.Lines > 0:
 		return failure(client.CodeRefused).Hint("the listed lines are still paid. Reverse a single payment with raftbank reverse ID, or remove the causes and run: %s", again)
 	default:

@@ -7,25 +7,24 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/bank"
-	"raftbank/internal/text/human"
 )
 
 // chooseTerms sets the date of a payment's reversal, or the reason why the token or the books do not
-// permit one.
+// permit one. A reversal counts on its payment's effective date, unless the user gives another.
 func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 	own, given := p.date, v.o.Terms.EffectiveDate
-	p.date = given
+	p.date = cmp.Or(given, own)
 	if p.reason != "" || p.Left.IsZero() {
 		return nil
 	}
 	calendar, chart := v.run.calendar, &client.Chart{}
-	if own != "" || given != "" || p.To.OfBank() {
+	if p.date != "" || p.To.OfBank() {
 		if chart, err = calendar.Chart(ctx); err != nil {
 			return err
 		}
 	}
-	switch denied, locked := v.run.rights.MayReverse(&p.PaidLine, v.o.Terms, chart), calendar.Locked(given); {
+	denied := v.checkRights(p, chart)
+	switch locked := calendar.Locked(p.date); {
 	case p.From.OfBank() && p.To.OfBank() && !v.o.CompanyRefunds():
 		p.reason, p.detail = string(client.ReasonNotRefundable), "a line between two company accounts can be reversed only after raftbank upgrade finish"
 	case denied != nil:
@@ -33,36 +32,33 @@ func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 		v.denied.Add(p.line, p.detail)
 	case locked != nil:
 		p.reason, p.detail = string(client.ReasonPeriodLocked), locked.Error()
+		v.closedFrom = min(p.date, cmp.Or(v.closedFrom, p.date))
 	case given != "":
 		// If the time zone cannot be loaded, only a warning is lost, so the error is ignored.
 		committed, _ := calendar.dayOf(time.Unix(0, p.committedNs))
 		if given < cmp.Or(own, committed) {
 			v.early++
 		}
-	case own != "":
-		terms, invalid, err := calendar.Terms(ctx, bank.Terms{EffectiveDate: own}, "")
-		if why := cmp.Or(v.run.rights.MayReverse(&p.PaidLine, terms, chart), calendar.Locked(own), invalid); why == nil {
-			p.date = own
-		} else if own != chart.Today {
-			v.today.Add(p.line, why.Error())
-			if calendar.Locked(own) != nil {
-				v.closedFrom = min(own, cmp.Or(v.closedFrom, own))
-			}
-		}
-		return err
 	}
 	return nil
 }
 
-// DateWarning says which dated lines would be reversed in today's books, and why. It is empty if
-// there are none, or if nothing will be sent. Call it after Check.
-func (v *Reversal) DateWarning() string {
-	if v.today.Count == 0 || v.denied.Count > 0 {
-		return ""
+// checkRights returns why the token may not reverse a payment on its date. Today needs no right,
+// because the date can then be left out.
+func (v *Reversal) checkRights(p *payment, chart *client.Chart) error {
+	terms := v.o.Terms
+	terms.EffectiveDate = ""
+	if err := v.run.rights.MayReverse(&p.PaidLine, terms, chart); err != nil {
+		return err
 	}
-	return fmt.Sprintf("%s will be reversed in today's books, and not on the payment's date. The first is %v", human.Plural(v.today.Count, "line"), &v.today.First[0])
+	terms.EffectiveDate = p.date
+	err := v.run.rights.MayReverse(&p.PaidLine, terms, chart)
+	if err == nil {
+		return nil
+	}
+	if p.date != chart.Today {
+		return fmt.Errorf("%w. To reverse it in today's books, pass --effective-date %s", err, chart.Today)
+	}
+	p.date = ""
+	return nil
 }
-
-// ClosedFrom returns the day from which the books must be reopened to reverse every line on its own
-// date, or "". Call it after Check.
-func (v *Reversal) ClosedFrom() string { return v.closedFrom }
