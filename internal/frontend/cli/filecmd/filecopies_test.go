@@ -82,16 +82,15 @@ func TestFinishedBatchFirstOffersItsRefusedLines(t *testing.T) {
 
 func TestChangedPaidLineIsOfferedAReversal(t *testing.T) {
 	withoutIDs := strings.NewReplacer("id,", "", "2026-12-ana,", "", "2026-12-ben,", "").Replace
-	for name, c := range map[string]struct{ paid, name, raised string }{
-		"ids":          {decemberWages, "dec.csv", raisedWages},
-		"ids, renamed": {decemberWages, "dec-v2.csv", raisedWages},
-		"positions":    {withoutIDs(decemberWages), "dec.csv", withoutIDs(raisedWages)},
+	for name, c := range map[string]struct{ paid, raised string }{
+		"ids":       {decemberWages, raisedWages},
+		"positions": {withoutIDs(decemberWages), withoutIDs(raisedWages)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDesk(t)
 			d.pay("dec.csv", c.paid, "", exit.OK)
 
-			refusal := d.pay(c.name, c.raised, "", exit.Usage)
+			refusal := d.pay("dec.csv", c.raised, "", exit.Usage)
 			require.Contains(t, refusal, "pays 41.00 EUR a second time")
 			require.Less(t, strings.Index(refusal, "To reverse line 3"), strings.Index(refusal, payItAgain))
 
@@ -99,6 +98,18 @@ func TestChangedPaidLineIsOfferedAReversal(t *testing.T) {
 			d.wantPaid(20, 0)
 		})
 	}
+}
+
+// The id of an employee belongs to the first month that had it, which the user does not mean.
+func TestPaymentOfAnotherBatchIsNotOfferedAReversal(t *testing.T) {
+	const ana = "id,to,amount\n101,ana:eur,"
+	d := newDesk(t)
+	d.pay("oct.csv", ana+"20\n", "", exit.OK)
+	d.pay("nov.csv", ana+"22\n", "--batch nov --again", exit.OK)
+
+	refusal := d.pay("nov-v2.csv", ana+"23\n", "", exit.Usage)
+
+	require.NotContains(t, refusal, "raftbank reverse")
 }
 
 // After an insertion, the payment in a line's place is that of another line.

@@ -63,12 +63,13 @@ func (r *Run) retryAdvice() string {
 	return "to write the refused lines to a file for a retry, run: " + r.resumeCommand() + " --rejected FILE"
 }
 
-// correctionAdvice says how to correct a line that is paid. It names a payment only if no line
-// seems to have moved.
+// correctionAdvice says how to correct a line that is paid. It names a payment only if this batch
+// has made it, and no line seems to have moved.
 func (r *Run) correctionAdvice() string {
 	const advice = "to correct a line that is paid, transfer only the difference, or reverse its payment and transfer the right amount"
 	e := &r.plan.exposure
-	if e.correctedLine == 0 || r.isVague() || r.plan.doubts.undone.reversed != 0 {
+	isOwn := r.plan.used.Count == 0 && !r.isVague()
+	if e.correctedLine == 0 || !isOwn || r.plan.doubts.undone.reversed != 0 {
 		return advice
 	}
 	return fmt.Sprintf("%s. To reverse line %d, run: %s", advice, e.correctedLine, r.host.ReverseCommand(e.correctedPayment))

@@ -131,7 +131,7 @@ func (r *Run) checkText() error {
 	if lines.Count == 0 {
 		return nil
 	}
-	other := "if every line is a new payment, " + r.payAgain()
+	other := "if every line is a new payment, the file needs a new batch. To " + r.payAgain()
 	if r.o.GlobalIDs {
 		other = "if they are new payments, give them new ids"
 	}

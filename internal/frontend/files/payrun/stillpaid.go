@@ -48,7 +48,7 @@ func (r *Run) checkStillPaid() error {
 	r.summary.BadLines = ProblemLines(r.o.Name, lines.First)
 	return exit.Usagef("%s has %s that an undone batch has left paid; nothing was sent", r.o.Name, human.Plural(lines.Count, "line")).Steps(
 		"to pay the other lines, delete the listed ones, and transfer any difference by hand",
-		"to pay the whole file, first repeat raftbank reverse --file until it has reversed those payments",
+		"to pay the whole file, first repeat the undo of that batch until it has reversed those payments",
 		"if a listed line is a new payment, give it a reference that the undone one did not have")
 }
 

@@ -194,5 +194,5 @@ func (r *Run) refuseUsed() error {
 	}
 	return exit.Usagef("%s has %s that another batch has used; nothing was sent", r.o.Name, human.Plural(r.plan.used.Count, "id")).Steps(
 		continueOther, others, r.correctionAdvice(),
-		"if the ids only number the rows or the payees, or the lines are due again, "+r.payAgain())
+		"if the ids only number the rows or the payees, or the lines are due again, they need a new batch. To "+r.payAgain())
 }
