@@ -77,11 +77,12 @@ func checkBook(ctx context.Context, a *app.App, t *tableArgs, k *importCheck, v 
 		v.BadLines = payrun.ProblemLines(t.File, bad.First)
 		tellBadLines(a, v.BadLines)
 		return exit.Usagef("%s in %s; nothing was sent", human.Plural(bad.Count, "bad line"), t.File)
+	case book.Refusal != nil:
+		err := t.checkColumns(&book.Summary, &v.BadLines)
+		tellBadLines(a, v.BadLines)
+		return err
 	case book.Entries == 0:
 		return exit.Usagef("%s: the file contains no accounts. Nothing was sent", t.File)
-	}
-	if err := t.checkStrict(a, &book.Summary); err != nil {
-		return err
 	}
 	v.IgnoredValues = t.showIgnored(warnings, k.breakdown, "account")
 	for _, total := range k.totals.List() {

@@ -72,27 +72,22 @@ func TestExportedChartIsImported(t *testing.T) {
 
 func TestImportRefusesUnclearSettings(t *testing.T) {
 	b := clitest.Teller{T: t, Bank: clitest.NewMemBank(t)}
-	var customers strings.Builder // more than the rows from which the columns are chosen
-	for i := range 300 {
-		fmt.Fprintf(&customers, "c%d:eur,,EUR,0\n", i)
-	}
 	for lines, want := range map[string]string{
 		"@a,revenue,EUR,true\n@b,revenue,EUR,maybe\n": "must be true or false",
 		"@a,revenue,EUR,true\n@a,revenue,USD,false\n": "an earlier line gives @a payout=true",
 		"@a,revenue,EUR,1\nana:eur,,EUR,1\n":          "could be money",
-		customers.String() + "@a,revenue,EUR,1\n":     "can be a setting or money",
 	} {
 		b.Want(exit.Usage, "account import "+b.File("name,type,currency,payout\n"+lines), want)
 	}
 	b.Want(exit.Usage, "account import --fail-on-warning "+b.File("name,type,balance,refundable\n@bank,asset,0,true\n"), "will not be refundable")
 }
 
-func TestImportStillReadsPayoutsOfMoney(t *testing.T) {
+func TestImportReadsPayoutsOfMoneyIfTold(t *testing.T) {
 	b := clitest.Teller{T: t, Bank: clitest.NewMemBank(t)}
 	for _, c := range []struct{ name, file, flags string }{
-		{"amounts", "name,currency,Payout\nana:eur,EUR,1\nben:eur,EUR,12.50\n", ""},
-		{"only 1 and 0 for customers", "name,currency,payout\ncy:eur,EUR,1\ndi:eur,EUR,0\n", ""},
-		{"amounts of company accounts", "name,type,currency,payout\n@a,revenue,EUR,1\n@b,revenue,EUR,40\n", ""},
+		{"amounts", "name,currency,Payout\nana:eur,EUR,1\nben:eur,EUR,12.50\n", " --columns balance=payout"},
+		{"only 1 and 0 for customers", "name,currency,payout\ncy:eur,EUR,1\ndi:eur,EUR,0\n", " --columns balance=payout"},
+		{"amounts of company accounts", "name,type,currency,payout\n@a,revenue,EUR,1\n@b,revenue,EUR,40\n", " --columns balance=payout"},
 		{"a chosen column", "name,type,currency,payout\n@c,revenue,EUR,1\n", " --columns balance=payout"},
 		{"a flag of customers", "name,currency,balance,payout\ned:eur,EUR,1,true\n", ""},
 	} {

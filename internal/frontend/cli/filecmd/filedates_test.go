@@ -114,7 +114,7 @@ func testRightsOfAFile(b clitest.Teller) {
 
 func testTwoDateColumns(b clitest.Teller) {
 	b.Open("emp:eur")
-	const first = "Employee,Salary,Effective Date,Pay date\nemp:eur,24.00,2022-04-01,2023-12-27\n"
+	const first = "Employee,Net pay,Effective Date,Pay date\nemp:eur,24.00,2022-04-01,2023-12-27\n"
 	const pay = "file-transfer --from @world --batch salaries "
 	part, whole := b.File(first), b.File(first+"emp:eur,1.00,2022-04-01,2023-12-27\n")
 	b.Want(exit.Usage, pay+whole, `--columns effective_date=D for "Pay date"`)
@@ -169,8 +169,8 @@ func testEarlierReadings(b clitest.Teller) {
 
 	file = b.File("Cr Account,Dr Account,Amount\n@world,ea:eur,3\n") + " --batch backwards"
 	b.Want(exit.OK, "file-transfer --columns from=A,to=B "+file)
-	b.Want(exit.Usage, "file-transfer "+file, "opposite direction", "--columns from=A,to=B")
-	b.Want(exit.Usage, "reverse --file "+file, "opposite direction", "--columns from=A,to=B")
+	b.Want(exit.Usage, "file-transfer --columns from=B,to=A "+file, "opposite direction", "--columns from=A,to=B")
+	b.Want(exit.Usage, "reverse --columns from=B,to=A --file "+file, "opposite direction", "--columns from=A,to=B")
 	b.Want(exit.OK, "reverse --columns from=A,to=B --file "+file)
 	b.Has(map[string]string{"ea:eur": "0"})
 }
@@ -186,7 +186,7 @@ func testOpeningBalances(b clitest.Teller) {
 	b.Has(map[string]string{"ida:eur": "12000", "olaf:eur": "3550", "uwe:eur": "-800"})
 	wantDatedBalance(b, "olaf:eur", "2022-12-31", "35.50")
 	wantDatedBalance(b, "uwe:eur", "2022-12-30", "0.00")
-	b.Want(exit.OK, "account import --dry-run "+b.File("name,currency,balance,As of\nvera:eur,EUR,1.00,2022-12-31\n"), "--columns effective_date=D")
+	b.Want(exit.Usage, "account import --dry-run "+b.File("name,currency,balance,As of\nvera:eur,EUR,1.00,2022-12-31\n"), "effective_date=As of")
 }
 
 func testChartImport(b clitest.Teller) {

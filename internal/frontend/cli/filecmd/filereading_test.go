@@ -52,7 +52,7 @@ func TestFilesAreReadByTheirHeaders(t *testing.T) {
 		{"file-transfer FILE --batch a", "from,to,amount_cents\nann:eur,bob:eur,50\n", 0, "in cents", "1300"},
 		{"file-transfer FILE --batch b", "from,to,amount,currency\nann:eur,bob:eur,1,usd\n", 2, "1 USD: these accounts use EUR", "1300"},
 		{"file-transfer FILE --batch b", "from;to;amount\nann:eur;bob:eur;1.000\n", 2, `pay.csv:2: column C ("amount"): invalid amount "1.000"`, "1300"},
-		{"file-transfer FILE --batch b -q -o json", "x,y,amt\nann:eur,bob:eur,1\n", 2, "--columns from=A,to=B", "1300"},
+		{"file-transfer FILE --batch b -q -o json", "x,y,amt\nann:eur,bob:eur,1\n", 2, "from=x,to=y", "1300"},
 		{"file-transfer FILE --batch b --columns from=A,to=B", "x,y,amt\nann:eur,bob:eur,1\n", 0, "", "1400"},
 		{"file-transfer FILE --batch c --rejected " + rest, "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 3, "no account cy:eur", "1400"},
 		{"account import FILE --dry-run", "cy:eur,EUR,5\n", 0, "total: 5.00 EUR in 1 account", "1400"},
@@ -65,10 +65,10 @@ func TestFilesAreReadByTheirHeaders(t *testing.T) {
 func TestUnclearDirectionIsRefused(t *testing.T) {
 	const file = "merchant,customer,refund\nann:eur,bob:eur,3\n"
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
-		{"file-transfer FILE", file, 2, `--columns from=A,to=B if column A ("merchant") pays, or --columns from=B,to=A`, "0"},
-		{"file-transfer FILE --dry-run", file, 2, "does not say who pays", "0"},
-		{"file-transfer FILE --columns from=A,to=B", file, 2, "--columns amount_whole=C", "0"},
-		{"file-transfer FILE --columns from=A,to=B,amount_whole=C", file, 0, "", "300"},
+		{"file-transfer FILE", file, 2, "from=merchant,to=customer,amount=refund", "0"},
+		{"file-transfer FILE --dry-run", file, 2, "from=customer,to=merchant,amount=refund", "0"},
+		{"file-transfer FILE --columns from=A,to=B", file, 2, "amount=refund", "0"},
+		{"file-transfer FILE --columns from=merchant,to=customer,amount=refund", file, 0, "", "300"},
 		{"file-transfer FILE --batch b --from ann:eur", "Name,Account,Amount\nBob Ott,bob:eur,1.50\n", 0, `payee "Account" (B)`, "450"},
 	})
 }

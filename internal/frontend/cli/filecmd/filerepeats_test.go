@@ -20,7 +20,6 @@ import (
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
-	"raftbank/internal/text/cmdline"
 	"raftbank/lab/fixtures/clitest"
 	"raftbank/lab/fixtures/sessiontest"
 )
@@ -197,15 +196,4 @@ func TestNumberedAccountsNeedNoMarkers(t *testing.T) {
 	o.want("file-transfer --batch may", "v.txt", file, exit.OK, "2 committed")
 	o.want("file-transfer", "v.txt", file, exit.Usage, repeatRefusal, "v.txt --again")
 	o.want("file-transfer --again", "v.txt", file, exit.OK, "2 committed", "!warning")
-}
-
-func TestIgnoredIDsAndExpiryDatesAreReported(t *testing.T) {
-	o := newOffice(t)
-	const payouts = "Payout No,to,amount\nPO-7,ana:eur,25\n"
-	o.want(fromShop+"--dry-run -q", "pay.csv", payouts, exit.OK, "seems to identify the payments")
-	o.want(fromShop+"--strict", "pay.csv", payouts, exit.Usage, "--columns "+cmdline.Word("id=Payout No"))
-
-	const cards = "Code,Currency,Balance,Expires On\ngift1:eur,EUR,49.99,"
-	o.want("account import", "cards.csv", cards+"2026-04-30", exit.Usage, "has expired", "!effective_date")
-	o.want("account import --dry-run", "cards.csv", cards+"2026-05-01", exit.OK, "nothing will enforce", "!effective_date")
 }

@@ -249,13 +249,13 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	file := r.file
 	r.v.Reading = explainTable(a, &f.tableArgs, &file.Summary, "transfer")
 	if file.Problems.Count > 0 {
-		return payrun.BadLines(f.File, &file.Problems, &r.v).Hint("fix them, or put # before lines that are not transfers")
+		return payrun.BadLines(f.File, &file.Problems, &r.v).Hint("fix them, or put // before lines that are not transfers")
 	}
 	if file.Empty {
 		return exit.Usagef("%s has no transfers, and no header; nothing was sent", f.File).
 			Hint("check the export. If there is nothing to pay, a file with only its header succeeds")
 	}
-	if err := f.checkStrict(a, &file.Summary); err != nil {
+	if err := f.checkColumns(&file.Summary, &r.v.BadLines); err != nil {
 		return err
 	}
 	if f.GlobalIDs && !file.HasIDs && file.Entries > 0 {

@@ -60,11 +60,11 @@ func TestWarningsHaveCodesAndCanStopARun(t *testing.T) {
 func TestUnknownSubunitMustBeStated(t *testing.T) {
 	o := newOffice(t)
 	const accounts = "name,currency,Balance (kobo)\ntayo:ngn,NGN,250000\n"
-	o.want("account import", "a.csv", accounts, exit.Usage, "balance_minor=C", "balance_whole=C")
+	o.want("account import", "a.csv", accounts, exit.Usage, "balance_minor=Balance (kobo)", "balance_whole=Balance (kobo)")
 	o.want("account import --dry-run --columns balance_minor=C", "a.csv", accounts, exit.OK, "2,500.00 NGN")
 	o.want("account import --columns balance_minor=C", "a.csv", accounts, exit.OK)
 	const pay, file = "file-transfer --from @world --dry-run ", "to,Amount (kobo)\ntayo:ngn,250000\n"
-	o.want(pay, "p.csv", file, exit.Usage, "amount_minor=B", "amount_whole=B")
+	o.want(pay, "p.csv", file, exit.Usage, "amount_minor=Amount (kobo)", "amount_whole=Amount (kobo)")
 	o.want(pay+"--columns amount=B", "p.csv", file, exit.Usage, "amount_minor=B")
 	o.want(pay+"--strict --columns amount_minor=B", "p.csv", file, exit.OK, " 2,500.00 NGN")
 	o.want(pay+"--strict --columns amount_whole=B", "p.csv", file, exit.OK, " 250,000.00 NGN")
@@ -73,7 +73,8 @@ func TestUnknownSubunitMustBeStated(t *testing.T) {
 }
 
 func TestDisabledCardIsNotImported(t *testing.T) {
-	newOffice(t).want("account import", "cards.csv", "Account,Currency,Balance,Enabled\nc1:eur,EUR,3,true\nc2:eur,EUR,50,false\n", exit.Usage, "line 3")
+	newOffice(t).want("account import", "cards.csv", "Account,Currency,Balance,Enabled\nc1:eur,EUR,3,true\nc2:eur,EUR,50,false\n", exit.Usage,
+		`"false" in line 3 may mean that the line does not count`)
 }
 
 func TestRetryAndDryRunAreAsStrictAsTheRun(t *testing.T) {

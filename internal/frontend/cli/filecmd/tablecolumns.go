@@ -3,11 +3,12 @@ package filecmd
 // This file tells the user about the columns of a file that raftbank does not know.
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftbank/client"
-	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/files/payrun"
@@ -23,32 +24,52 @@ func columnName(c payfile.Column) string {
 	return fmt.Sprintf("%s (%s)", human.Quote(c.Header), c.Letter)
 }
 
-// checkStrict returns the refusal of --strict, or nil. Call it after reporting the bad lines: the
-// --columns that it suggests would turn off the checks that found them.
-func (t *tableArgs) checkStrict(a *app.App, s *payfile.Summary) error {
-	if len(s.Unnamed) == 0 {
+// checkColumns refuses a file whose columns are not settled, and adds them to the bad lines. Call it
+// after reporting the other bad lines: the --columns that it offers would hide some of their faults.
+func (t *tableArgs) checkColumns(s *payfile.Summary, badLines *[]string) error {
+	r := s.Refusal
+	if r == nil {
 		return nil
 	}
-	values := map[string][]string{}
-	for _, c := range s.Categories() {
-		for _, value := range c.Values[1:] {
-			values[c.Letter] = append(values[c.Letter], human.Quote(value))
-		}
+	*badLines = payrun.ProblemLines(t.File, r.Columns)
+	var e *exit.Error
+	switch columns := human.Plural(len(r.Columns), "column"); {
+	case len(r.Missing) > 0:
+		e = exit.Usagef("%s does not say clearly which column is the %s; nothing was sent", t.File, strings.Join(r.Missing, " or the "))
+	case t.Strict:
+		e = exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, columns)
+	default:
+		e = exit.Usagef("%s has %s that you need to name or ignore; nothing was sent", t.File, columns)
 	}
-	var choices []string
-	for _, c := range s.Unnamed {
-		if c.Choice == "" {
-			return exit.Usagef("%s: %s gives some amounts a currency or a unit that no other column gives them, so it cannot be ignored; nothing was sent", t.File, columnName(c.Column)).
-				Hint("write each amount in its accounts' currency, put that in one column named currency, move the unit to the header of the amounts, and delete this column")
-		}
-		choices = append(choices, c.Choice)
-		if found := values[c.Letter]; found != nil && !a.Format.IsJSON() {
-			a.Tellf("%s: %s has %s", t.File, columnName(c.Column), strings.Join(found, ", "))
-		}
+	if r.HasUnit {
+		return e.Hint("a column with a currency or a unit cannot be ignored. Write each amount in its accounts' currency, " +
+			"put that in one column named currency, move the unit to the header of the amounts, and delete the column")
 	}
-	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(s.Unnamed), "column")).
-		Hint("first delete any line that must not count: an ignored column stops no line, whatever it says, also in later files. "+
-			"Check that this is right, and add it to the command: %s", columnsFlags(choices))
+	steps := columnSteps(r)
+	return e.Steps(steps[0], steps[1:]...)
+}
+
+// columnSteps returns the advice for a refusal, with each flag at the end of its own line.
+func columnSteps(r *payfile.Refusal) (steps []string) {
+	keys := strings.Join(r.Keys, ", ")
+	if slices.Contains(r.Missing, "payer") {
+		steps = append(steps, "if one account pays every line, pass --from ACCOUNT")
+	}
+	if len(r.Offers) == 0 {
+		return append(steps, "name the columns with --columns KEY=COLUMN, where KEY is one of "+keys)
+	}
+	if slices.Contains(r.Missing, "balance") {
+		steps = append(steps, "a positive balance is money that the account can spend, so write debts with a minus")
+	}
+	if slices.ContainsFunc(r.Offers[0].Choices, func(choice string) bool { return strings.HasPrefix(choice, "ignore=") }) {
+		steps = append(steps, "delete the lines that are not due: an ignored column stops no line, whatever it says, also in later files",
+			"to use a column, replace its ignore with one of "+keys)
+	}
+	for _, o := range r.Offers {
+		condition := cmp.Or(o.Meaning, "this is right")
+		steps = append(steps, fmt.Sprintf("if %s, add: %s", condition, columnsFlags(o.Choices)))
+	}
+	return steps
 }
 
 // columnsFlags returns entries of --columns as a user types them. It repeats the flag for a wide table,

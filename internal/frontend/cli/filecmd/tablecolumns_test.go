@@ -18,28 +18,77 @@ import (
 
 var suggestedColumns = regexp.MustCompile(`--columns (?:['"]([^'"]*)['"]|(\S+))`)
 
-// dryRuns returns the preview of a file, and the flags that --strict asks for. It checks that --strict
-// with those flags gives the same preview.
+// offeredFlags returns the arguments of each offer in a refusal.
+func offeredFlags(refusal string) (offers [][]string) {
+	for line := range strings.Lines(refusal) {
+		_, flags, _ := strings.Cut(line, ", add: ")
+		var args []string
+		for _, m := range suggestedColumns.FindAllStringSubmatch(flags, -1) {
+			args = append(args, "--columns", m[1]+m[2])
+		}
+		if args != nil {
+			offers = append(offers, args)
+		}
+	}
+	return offers
+}
+
+// dryRuns follows the first offer for a file, if it is refused, and does the same with --strict. It
+// checks that both give the same preview, and returns that with the entries that --strict asks for.
 func dryRuns(b clitest.Teller, command, text string) (preview, asked string) {
 	b.Helper()
 	args := append(strings.Fields(command), b.File(text), "--dry-run", "-o", "csv")
-	run := func(more ...string) (int, string, string) {
-		return clitest.Run(clitest.StaysOpen{Backend: b.Bank}, "", nil, slices.Concat(args, more)...)
+	follow := func(args []string) (preview string, added []string) {
+		code, preview, errs := clitest.Run(clitest.StaysOpen{Backend: b.Bank}, "", nil, args...)
+		if offers := offeredFlags(errs); offers != nil {
+			added = offers[0]
+			code, preview, errs = clitest.Run(clitest.StaysOpen{Backend: b.Bank}, "", nil, slices.Concat(args, added)...)
+		}
+		require.Equal(b, exit.OK, code, "%q with %q: %s", text, added, errs)
+		return preview, added
 	}
-	code, preview, errs := run()
-	if code != exit.OK {
-		b.Fatalf("%q: exit %d: %s", text, code, errs)
+	preview, _ = follow(args)
+	strict, added := follow(append(args, "--strict"))
+	require.Equal(b, preview, strict, "%q with --strict %q", text, added)
+	return preview, strings.TrimPrefix(strings.Join(added, " "), "--columns ")
+}
+
+func TestTakeHomePayIsNotPassedOver(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewBank(t)}
+	b.Open("ana:eur")
+	args := []string{"file-transfer", "--from", "@world", b.File("Name,Account,Salary,Tax,Take-home pay\nAna,ana:eur,2600.00,600.00,2000.00\n")}
+
+	// Nothing is sent, and each column of numbers is offered with its sum.
+	code, _, errs := clitest.Run(clitest.StaysOpen{Backend: b.Bank}, "", nil, args...)
+	require.Equal(t, exit.Usage, code, errs)
+	require.Contains(t, errs, `If the amount is "Salary" (sum 2600.00), add: `)
+	require.Contains(t, errs, `If the amount is "Take-home pay" (sum 2000.00), add: `)
+
+	// The last offer pays what it says.
+	offers := offeredFlags(errs)
+	require.Len(t, offers, 3)
+	code, _, errs = clitest.Run(clitest.StaysOpen{Backend: b.Bank}, "", nil, slices.Concat(args, offers[2])...)
+	require.Equal(t, exit.OK, code, errs)
+	b.Want(exit.OK, "balance ana:eur -o json", `"balance":"200000"`)
+}
+
+func TestEveryCommandRefusesAnUnknownColumn(t *testing.T) {
+	b := clitest.Teller{T: t, Bank: clitest.NewMemBank(t)}
+	b.Open("ana:eur")
+	payments := b.File("from,to,amount,Withheld\n@world,ana:eur,100.00,30.00\n")
+	accounts := b.File("name,currency,balance,Withheld\nben:eur,EUR,100.00,30.00\n")
+	for _, command := range []string{"file-transfer " + payments, "reverse --file " + payments, "account import " + accounts} {
+		b.Want(exit.Usage, command, `:1: column D ("Withheld") has "30.00" in 1 line (amount 100.00`, "Delete the lines that are not due", "ignore=Withheld")
+		b.Want(exit.Usage, command+" -o json", `"bad_lines":[`, "ignore=Withheld")
+		b.Want(exit.OK, command+" --columns ignore=Withheld")
 	}
-	_, _, errs = run("--strict")
-	_, asked, _ = strings.Cut(strings.TrimSpace(errs), "add it to the command: ")
-	for _, m := range suggestedColumns.FindAllStringSubmatch(asked, -1) {
-		args = append(args, "--columns", m[1]+m[2])
-	}
-	code, strict, errs := run("--strict")
-	if code != exit.OK || strict != preview {
-		b.Errorf("%q with --strict %s: exit %d\n%s%swant\n%s", text, asked, code, errs, strict, preview)
-	}
-	return preview, asked
+}
+
+func TestAdviceToSkipALineWorksAfterAColumnOfIDs(t *testing.T) {
+	o := newOffice(t)
+	const top = "ID,Account,Net pay\n101,ana:eur,20.00\n"
+	o.want(fromShop+"--dry-run", "p.csv", top+"102,ben:eur,\n", exit.Usage, "put // before")
+	o.want(fromShop+"--dry-run", "p.csv", top+"//102,ben:eur,\n", exit.OK, "total: 20.00 EUR")
 }
 
 func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
@@ -62,9 +111,7 @@ func TestStrictSuggestsColumnsThatKeepTheReading(t *testing.T) {
 		{load, clitest.MustRun(t, b.Bank, "account", "list", "-o", "csv"), ""},
 	} {
 		_, asked := dryRuns(b, c[0], c[1])
-		if strings.Trim(strings.TrimPrefix(asked, "--columns "), `'"`) != c[2] {
-			t.Errorf("%q: got %s, want %s", c[1], asked, c[2])
-		}
+		require.Equal(t, c[2], asked, "%q", c[1])
 	}
 	wide := "from,to,amount"
 	for i := range 40 {
@@ -78,14 +125,14 @@ func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"from,to,amount\n1,2,3,stop":                           "in no column",
 		"from,to,amount\n1;2;3;stop":                           "in no column",
-		"from,to,amount,action\n1,2,3,reject":                  "the line is marked",
+		"from,to,amount,action\n1,2,3,reject":                  "the line does not count",
 		"from,to,amount,currency,counted\n1,2,3,EUR,cents":     "move the unit",
 		"Set Number,Transactions,Live Servers\n1,(1,2,3),[S1]": "course file",
 	} {
 		b.Want(exit.Usage, "file-transfer --strict "+b.File(text), want)
 	}
 	file := b.File("from,to,amount,kind\n1,2,3,clawback\n3,4,99,bonus\n")
-	b.Want(exit.Usage, "file-transfer --strict "+file, `"kind" (D) has "clawback", "bonus"`)
+	b.Want(exit.Usage, "file-transfer --strict "+file, `has "clawback" in 1 line (amount 3.00), "bonus" in 1 line (amount 99.00)`)
 	b.Has(map[string]string{"2": "10"})
 	b.Want(exit.Refused, "file-transfer --strict --columns ignore=kind "+file, "--strict --rejected FILE")
 	b.Want(exit.Usage, "reverse --strict --file "+file, "ignore=kind")
@@ -99,10 +146,14 @@ func TestStrictNeverAdvisesIgnoringAnotherCurrency(t *testing.T) {
 	for _, file := range []string{
 		header + "ana:eur,Ana,EUR,EUR,target,1.00,May\nben:eur,Ben,EUR,PHP,target,120.00,May\n",
 		"to,amount,paid in,billed in\nana:eur,120.00,EUR,USD\n",
-		"to,amount,Business unit,paid in\nana:eur,120.00,Sales,USD\n",
-		"to,amount_minor,asset\nana:eur,12000,USD/2\n",
 	} {
 		o.want(pay, "p.csv", file, exit.Usage, "cannot be ignored", "!ignore=")
+	}
+
+	// A single column of currencies keeps being compared with the accounts.
+	for _, file := range []string{"to,amount,Unit,billed\nana:eur,120.00,Sales,USD\n", "to,amount_minor,asset\nana:eur,12000,USD/2\n"} {
+		advice := suggestedColumns.FindString(o.want(pay, "p.csv", file, exit.Usage))
+		o.want(pay+advice, "p.csv", file, exit.Usage, "these accounts use EUR")
 	}
 
 	// With one currency, the advice pays the file.
@@ -121,8 +172,8 @@ func TestEveryValueOfAnIgnoredStatusIsNamed(t *testing.T) {
 		const pay = fromShop + "--strict --batch h "
 
 		// The refusal lists the values, and advises deleting lines before ignoring the column.
-		out := o.want(pay, "p.csv", file, exit.Usage, `"`+failed+`" in 1 line, "COMPLETED" in 2 lines`, "--columns ignore=C")
-		require.Less(t, strings.Index(out, "delete the lines"), strings.Index(out, "ignore="))
+		out := o.want(pay, "p.csv", file, exit.Usage, `"`+failed+`" in 1 line (amount 500.00), "COMPLETED" in 2 lines (amount 30.00)`, "ignore="+header)
+		require.Regexp(t, `(?s)Delete the lines.*ignore=`, out)
 
 		// The warning has the sums, also with --quiet.
 		o.want(pay+"-q --fail-on-warning --columns ignore=C", "p.csv", file, exit.Usage,
@@ -150,14 +201,14 @@ func TestIgnoredValuesAreAddedUp(t *testing.T) {
 	for i := range 11 {
 		text += fmt.Sprintf("a:eur,1.10,bonus,t%d\n", i)
 	}
-	line := "file-transfer --from @world " + b.File(text)
+	line := "file-transfer --from @world --columns ignore=kind,ignore=ticket " + b.File(text)
 	const sums = `"kind" (C) is ignored, so all of these count: empty: 0.25 EUR in 1 transfer ` +
 		`"bonus": 12.10 EUR in 11 transfers "bonus": 7 JPY in 1 transfer "clawback": 2.00 EUR in 1 transfer`
 	b.Want(exit.OK, line+" --dry-run", sums)
 	b.Want(exit.OK, line+" --dry-run -o jsonl", `{"column":"C","header":"kind","value":"clawback","currency":"EUR","lines":1,"amount":"200"}]`)
 	b.Want(exit.OK, line, sums, "total 14 0")
 	b.Want(exit.OK, "file-transfer --batch plain "+b.File("@world,a:eur,3.00,rent"), `"rent": 3.00 EUR in 1 transfer`)
-	b.Want(exit.OK, "account import "+b.File("name,currency,balance,phase\nc:eur,EUR,1.00,dormant\nd:eur,EUR,2.50,dormant"), `"dormant": 3.50 EUR in 2 accounts`)
+	b.Want(exit.OK, "account import "+b.File("name,currency,balance,remarks\nc:eur,EUR,1.00,dormant\nd:eur,EUR,2.50,dormant"), `"dormant": 3.50 EUR in 2 accounts`)
 }
 
 func TestFilesSavedInOtherWaysReadAlike(t *testing.T) {

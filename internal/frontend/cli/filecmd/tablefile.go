@@ -198,7 +198,6 @@ func explainTable(a *app.App, t *tableArgs, s *payfile.Summary, thing string) (v
 	warnings := fileWarnings{a, t, &v}
 	warnings.add(report.WarnLongNotes, s.NoteWarning)
 	warnings.add(report.WarnIDs, s.IDWarning)
-	warnings.add(report.WarnAccounts, s.ExpiryWarning)
 	return v
 }
 

@@ -69,6 +69,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 		f.Entries++
 		f.HasBalances = t.layout.index[roleBalance] >= 0
 		t.noteUnusedDates(cells, r.line)
+		t.noteCells(r.line, cells, a.Balance)
 		t.totals.add(a.Balance)
 		key := a.Name
 		if strings.HasPrefix(key, "@") { // the bank's own accounts have a balance in each currency
@@ -126,9 +127,6 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	l := t.layout
 	get := func(r role) cell { return at(cells, l.index[r]) }
 	a = Account{Line: line, Type: get(roleType).word()}
-	if l.doubt != nil {
-		return a, l.doubt
-	}
 	if l.header == nil && len(cells) < 3 && len(t.choices) == 0 {
 		return a, fmt.Errorf("the line has %d fields: expected name, currency and balance, optionally followed by credit line and state. "+
 			"For names and balances that give their currency, pass --columns name=A,balance=B", len(cells))
@@ -180,9 +178,6 @@ func (t *table) readLimit(cells []cell, r role, a *Account) (Amount, error) {
 		err = fmt.Errorf("invalid maximum balance %s: must be an amount of 0 or more, or none for no maximum", quote(text))
 	case err != nil:
 		return limit, err
-	case r == roleCreditLine && t.layout.otherLimit && strings.Trim(limit.Number, "0.") != "":
-		err = fmt.Errorf("the header does not clearly mean a credit line, which the account could spend: choose --columns credit_line=%s "+
-			"for an overdraft or --columns max_balance=%[1]s for a maximum balance, or leave the column out with --columns ignore=%[1]s", columnLetter(column))
 	case limit.Negative():
 		err = fmt.Errorf("the %s must not be negative", r)
 	case limit.Scale == Major && a.Balance.Scale != Major && strings.Trim(limit.Number, "0.") != "":

@@ -1,7 +1,7 @@
 package payfile
 
-// This file collects the values of ignored columns, so that a person can judge words that this
-// package does not know.
+// This file labels each entry with its values in the ignored columns, so that a run can show what it
+// pays for each value.
 
 import (
 	"cmp"
@@ -21,8 +21,7 @@ type Category struct {
 	Values []string // always "" first, and then the values in the order of the file
 	// Status is set if the header names the status or the result of a payment.
 	Status bool
-	// Marked is set if Options.Columns ignores the column, and a value such as "cancelled" would
-	// otherwise refuse the file.
+	// Marked is set if Options.Columns ignores the column, and it has a value such as "cancelled".
 	Marked bool
 
 	index   int // the index of the column
@@ -88,17 +87,16 @@ func (t *table) isOverriddenMark(i int, c cell) bool {
 		return false
 	}
 	col := &t.layout.columns[i]
-	return col.chosen && t.judge(col, c.word()) == stop
+	return col.chosen && t.stops(col, c)
 }
 
 func (t *table) newCategory(i int) Category {
 	c := Category{Column: Column{Letter: columnLetter(i)}, Values: []string{""}, index: i}
 	columns := t.sheetColumns().columns
 	if i < len(columns) {
-		m := columns[i].marks
 		c.Header = columns[i].text
-		c.Status = m.status && !m.maybePlace || m.result
-		c.skipped = columns[i].role != roleNone || t.isExported(columns[i].heading)
+		c.Status = t.kind == paymentKind && columns[i].is(statusHeader) && columns[i].name != "state"
+		c.skipped = columns[i].role != roleNone || columns[i].exported
 	} else {
 		c.skipped = columns[len(columns)-1].role == roleReference && t.hides == nil // in a text file, extra cells continue the reference
 	}

@@ -88,7 +88,6 @@ type paymentReader struct {
 	table     *table
 	free      freeform
 	ids       unique
-	ignored   ignoredIDs
 	retries   retryIDs
 	withoutID Problems
 	longNotes Problems
@@ -111,15 +110,13 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 	f.dates = t.dates
 	f.BooksToday = t.booksToday()
 	r := &paymentReader{Payments: f, table: t, free: freeform{options: &o, header: t.courseHeader}, earlierDateColumn: -1}
-	if t.layout != nil {
+	if t.layout != nil && !t.layout.incomplete {
 		f.amountLabel = t.layout.label(t.layout.index[roleAmount])
 		r.findRivalDates(t.layout)
 	}
 	defer r.ids.close()
 	defer r.retries.firsts.close()
 	r.retries.unclaimed = t.unclaimedRetryColumn()
-	r.ignored.column = t.likelyIDColumn(t.layout)
-	defer r.ignored.keys.close()
 	if err = t.read(ctx, r.readRow); err == nil {
 		err = errors.Join(r.finish(), r.checkRetryIDs())
 	}
@@ -175,10 +172,7 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		if t.options.KeepOthers {
 			p.Others = t.otherCells(withComment(own, p.Text))
 		}
-		t.failure = errors.Join(t.failure, r.ignored.add(cells, p.Line))
-		if t.layout != nil {
-			t.layout.noteDirections(&p, cells)
-		}
+		t.noteCells(p.Line, cells, p.Amount)
 	}
 	if p.Step.ChangesServers() {
 		r.ServerLines++
@@ -301,7 +295,7 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 func (r *paymentReader) longReference(line int, err error) error {
 	l := r.table.layout
 	i := l.index[roleReference]
-	if c := l.columns[i]; c.chosen || c.has(referenceWord) || !l.positional(paymentKind) {
+	if c := l.columns[i]; c.chosen || paymentKind.roleOf(c.heading) == roleReference || !l.positional(paymentKind) {
 		return l.blame(i, fmt.Errorf("%w; shorten it, or leave the column out with --columns reference=", err))
 	}
 	r.longNotes.Add(line, "")
@@ -319,7 +313,7 @@ func oneLine(text string) string {
 }
 
 // finish makes the checks that need the whole file.
-func (r *paymentReader) finish() (err error) {
+func (r *paymentReader) finish() error {
 	l := r.table.layout
 	r.spans = r.table.remarks.spans
 	if long := r.longNotes; long.Count > 0 {
@@ -336,11 +330,8 @@ func (r *paymentReader) finish() (err error) {
 			r.Ignored = append(r.Ignored, Column{Letter: columnLetter(i), Header: c.text})
 		}
 	}
-	if r.ignored.column >= 0 {
-		err = r.ignored.check(l, &r.Summary)
-	}
 	if !r.HasIDs {
-		return err
+		return nil
 	}
 	label := l.label(l.index[roleID])
 	for _, p := range r.withoutID.First {

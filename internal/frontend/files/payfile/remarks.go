@@ -70,7 +70,7 @@ func (t *table) mentions(line int, what, text string) (all unit, scale *Problem)
 		switch {
 		case subunit && nameWords[fold(word)] && (i == 0 || fold(words[i-1]) != "in"): // "Berlin Penny"
 		case t.options.isInName(words, i) && !aboutAmounts.MatchString(fold(text)):
-		case u.isScaled() || subunit || len(word) > 3 && vocabulary[fold(word)] == multiplierWord:
+		case u.isScaled() || subunit || len(word) > 3 && multipliers[fold(word)]:
 			scale = problem(word)
 		case !strings.Contains(text, ":"+word):
 			all = all.and(u)
@@ -95,7 +95,9 @@ func (o *Options) isInName(words []string, i int) bool {
 		}
 		first, size := utf8.DecodeRuneInString(words[j])
 		rest := words[j][size:]
-		return unicode.IsUpper(first) && rest == strings.ToLower(rest) && (j == i || o.readHeading(words[j]).has(unknownWord))
+		h := o.readHeading(words[j])
+		isOrdinary := h.unit != unit{} || paymentKind.knows(h) || accountKind.knows(h) || claimFillers[h.name]
+		return unicode.IsUpper(first) && rest == strings.ToLower(rest) && (j == i || !isOrdinary)
 	}
 	word := fold(words[i])
 	if !scaleNames[word] && !nameWords[word] || !isProper(i) {
@@ -168,7 +170,8 @@ var (
 	countWords     = setOf("anzahl count number nombre numero aantal liczba pocet antal")
 	entryWords     = setOf("payments transfers transactions records rows lines entries items accounts zahlungen uberweisungen buchungen datensatze zeilen posten " +
 		"positionen konten virements paiements lignes pagos pagamenti betalingen przelewow")
-	claimFillers = setOf("grand control batch all aller de di record")
+	claimFillers = setOf(`grand control batch all aller record of the in for by s pay paid payment transfer transaction due units
+		der des die zahlung uberweisung de du d l la le del della di en paiement virement pago pagar pagamento`)
 )
 
 // claimsIn returns the totals and counts in a row. Labels with other words, such as "Total hours", are
@@ -183,7 +186,7 @@ func (t *table) claimsIn(r row) (claims []claim) {
 			w := fold(word)
 			_, isUnit := t.options.unitOf(word, false)
 			total, count, entries = total || totalWords[w] || w == "kontrollsumme", count || countWords[w], entries || entryWords[w]
-			other = other || !(isUnit || totalWords[w] || w == "kontrollsumme" || countWords[w] || entryWords[w] || claimFillers[w] || vocabulary[w]&(fillerWord|amountWord) != 0)
+			other = other || !(isUnit || totalWords[w] || w == "kontrollsumme" || countWords[w] || entryWords[w] || claimFillers[w] || paymentKind.headers[w] == roleAmount)
 		}
 		a, err := t.options.parseAmount(m[3])
 		isYear := m[2] == "" && len(m[3]) == 4 && strings.HasPrefix(m[3], "20")

@@ -1,77 +1,151 @@
 package payfile
 
-// This file gives the columns their roles. A required role needs --columns, a clear header, the
-// order of a file without a header, or the only column of account names. unclear.go has the
-// refusals for everything else.
+// This file gives each column a role, or finds that it is harmless. It chooses between columns only
+// where a header or the form of their cells leaves no doubt. refusal.go deals with the rest.
 
 import (
-	"cmp"
+	"errors"
 	"slices"
+	"unicode/utf8"
 )
 
 // assignRoles assigns the roles that --columns has not settled.
-func (t *table) assignRoles(l *layout, settled [roleCount]bool) error {
-	for _, r := range t.kind.roles {
-		if !settled[r] {
-			if err := t.assignByHeader(l, r); err != nil {
-				return err
-			}
+func (t *table) assignRoles(l *layout) {
+	if l.header == nil {
+		t.assignWithoutHeader(l)
+	} else {
+		for _, r := range slices.Concat(t.kind.roles, settingRoles) {
+			t.assignByHeader(l, r)
 		}
+		t.assignUnderLetters(l)
 	}
-	l.dropLonePreposition()
-	if t.kind == accountKind {
-		return t.assignAccountRoles(l, settled)
+	for i := range l.columns {
+		c := &l.columns[i]
+		c.exported = c.exported || t.isExported(l, i)
+		c.harmless = t.isHarmless(l, *c)
 	}
-	if !t.assignByPosition(l) {
-		if err := t.assignPaymentRoles(l); err != nil {
-			return err
-		}
-	}
-	t.classifyNumbers(l)
-	return nil
+	l.incomplete = slices.ContainsFunc(t.kind.roles, func(r role) bool { return t.lacks(l, r) })
 }
 
-func (t *table) assignPaymentRoles(l *layout) error {
-	if err := t.checkPayer(l); err != nil {
-		return err
+// lacks reports whether no line can be read until the user names the column for a role.
+func (t *table) lacks(l *layout, r role) bool {
+	c := l.column(r)
+	switch {
+	case r == t.kind.party && l.index[r] >= 0: // people's names, perhaps beside their accounts
+		return !c.chosen && c.form == formText && l.where(column.mayHoldAccounts) != nil
+	case l.index[r] >= 0:
+		return false
+	case r == roleFrom:
+		return t.options.From == ""
+	case r == roleBalance: // a list of accounts needs none
+		return !l.settled[r] && l.where(column.mayHoldMoney) != nil
 	}
-	if err := t.assignAccounts(l, roleTo); err != nil {
-		return err
-	}
-	if err := t.checkRivals(l, roleFrom); err != nil {
-		return err
-	}
-	return t.assignMoney(l)
+	return r == t.kind.party || r == roleAmount
 }
 
-func (t *table) assignAccountRoles(l *layout, settled [roleCount]bool) error {
-	if l.header == nil && len(t.choices) == 0 {
+// assignByHeader gives a role to the only column that claims it. Of several references, the first
+// is used, because a reference moves no money.
+func (t *table) assignByHeader(l *layout, r role) {
+	if l.settled[r] {
+		return
+	}
+	found := t.claimants(l, r)
+	if len(found) != 1 && (len(found) == 0 || r != roleReference) {
+		return
+	}
+	c := l.columns[found[0]]
+	if r == roleFrom && t.options.From != "" && c.form == formText && c.constant {
+		return // the name of the company whose account --from gives
+	}
+	l.assign(found[0], r)
+	if r == roleTo && t.kind.roleOf(c.heading) != r && c.form != formName {
+		l.doubt = errors.New("no header clearly names the payee: name its column with --columns to=" + columnLetter(found[0]))
+	}
+}
+
+// claimants returns the columns whose headers have the best claim to a role.
+func (t *table) claimants(l *layout, r role) []int {
+	found := l.where(func(c column) bool { return t.kind.roleOf(c.heading) == r })
+	fallbacks := l.where(func(c column) bool { return t.kind.fallbackOf(c.heading) == r && t.mayFallBack(l, c, r) })
+	if r.isAccount() && slices.ContainsFunc(slices.Concat(found, fallbacks), func(i int) bool { return l.columns[i].form.isAccount() }) {
+		// In "Payee,Account", the first column may have the names of people.
+		found = slices.DeleteFunc(found, func(i int) bool { return l.columns[i].form == formText })
+	}
+	if len(found) == 0 {
+		return fallbacks
+	}
+	return found
+}
+
+// mayFallBack reports whether the cells of a column bear out a fallback header.
+func (t *table) mayFallBack(l *layout, c column, r role) bool {
+	switch r {
+	case roleTo: // a number under "Account" could be an accounting code
+		payerKnown := t.options.From != "" || l.index[roleFrom] >= 0
+		return payerKnown && (c.form == formName || l.sampled == 0 && len(l.where(column.mayNamePayee)) == 1)
+	case roleID:
+		return !c.gaps
+	}
+	return true
+}
+
+func (c column) mayNamePayee() bool {
+	return paymentKind.roleOf(c.heading) == roleTo || paymentKind.fallbackOf(c.heading) == roleTo
+}
+
+// assignUnderLetters reads a header such as x,y,amt as payer, payee and amount. That holds only for
+// the numbered accounts of a course; see checkDoubt.
+func (t *table) assignUnderLetters(l *layout) {
+	if t.kind != paymentKind || t.options.From != "" || len(l.columns) < 3 {
+		return
+	}
+	for i, c := range l.columns[:3] {
+		isLetter := utf8.RuneCountInString(c.name) == 1 && !c.isCode() || i > 0 && c.text == ""
+		if !isLetter && c.role != t.kind.roles[i] || i < 2 && c.form != formInteger && c.form != formUnknown {
+			return
+		}
+	}
+	if !l.positional(t.kind) && l.fillPlaces(t.kind) {
+		l.doubt = errors.New("the header does not say who pays: pass --columns from=A,to=B,amount=C, or --columns from=B,to=A,amount=C")
+	}
+}
+
+// assignWithoutHeader reads the columns in their usual order. With --from, the payee is instead the
+// only column of account names, and the amount is the only column of numbers, after it.
+func (t *table) assignWithoutHeader(l *layout) {
+	if t.kind == accountKind && len(t.choices) == 0 {
 		for i, r := range t.kind.roles[:5] {
 			l.assign(i, r)
 		}
-		return nil
+		return
 	}
-	if l.header == nil {
-		l.fillPlaces(t.kind, settled)
+	if (t.options.From == "" || l.index[roleFrom] >= 0) && l.fillPlaces(t.kind) {
+		return
 	}
-	if err := t.assignAccounts(l, roleName); err != nil {
-		return err
+	names := l.where(func(c column) bool { return c.form == formName && !t.isPayer(c) })
+	if l.index[t.kind.party] < 0 && len(names) == 1 {
+		l.assign(names[0], t.kind.party)
 	}
-	isList := l.index[roleBalance] < 0 && (l.index[roleCurrency] >= 0 || l.index[roleType] >= 0)
-	if settled[roleBalance] || isList && l.where(column.couldBeBalance) == nil {
-		return nil
+	numbers := l.where(func(c column) bool { return c.form.isNumber() })
+	hasTitle := len(t.top) > 0 // it could be a header that says what the numbers are
+	if !l.settled[t.kind.money] && !hasTitle && len(numbers) == 1 && numbers[0] > l.index[roleTo] {
+		l.assign(numbers[0], t.kind.money)
 	}
-	return t.assignMoney(l)
 }
 
-// fillPlaces gives the first three roles their columns in a file without a header, if they are free
-// and the other roles are in their places too. It reports whether that is so.
-func (l *layout) fillPlaces(k *kind, settled [roleCount]bool) bool {
+// isPayer reports whether a column only repeats the account of --from.
+func (t *table) isPayer(c column) bool {
+	return c.constant && c.first != "" && c.first == t.options.From
+}
+
+// fillPlaces gives the first three roles their usual columns, if those are free and no such role is
+// elsewhere. It reports whether that is so.
+func (l *layout) fillPlaces(k *kind) bool {
 	var missing []int
 	for i, r := range k.roles[:3] {
 		switch {
-		case l.index[r] == i, l.index[r] < 0 && settled[r]:
-		case l.index[r] >= 0, i >= len(l.columns), !l.columns[i].isFree(), l.columns[i].isCounter():
+		case l.index[r] == i, l.index[r] < 0 && l.settled[r]:
+		case l.index[r] >= 0, i >= len(l.columns), !l.columns[i].isFree():
 			return false
 		default:
 			missing = append(missing, i)
@@ -79,283 +153,75 @@ func (l *layout) fillPlaces(k *kind, settled [roleCount]bool) bool {
 	}
 	for _, i := range missing {
 		l.assign(i, k.roles[i])
-		l.columns[i].unclear = l.header != nil
 	}
 	return true
 }
 
-// assignByPosition reads the first three columns as payer, payee and amount, and reports whether it
-// did. Under a header that does not say so, only numbered accounts are read in that order.
-func (t *table) assignByPosition(l *layout) bool {
-	if t.options.From != "" && l.index[roleFrom] < 0 {
-		return false
+// checkDoubt refuses a payment whose columns were taken on trust, unless it has the form x, y, amt
+// with numbered accounts.
+func (l *layout) checkDoubt(p *Payment) error {
+	if l == nil || l.positional(paymentKind) && p.Founding() {
+		return nil
 	}
-	if l.header == nil {
-		return l.fillPlaces(t.kind, [roleCount]bool{})
-	}
-	isNamed := func(c column) bool { return c.form != formInteger && c.form != formUnknown }
-	if len(l.columns) < 3 || slices.ContainsFunc(l.columns[:2], isNamed) || !l.thirdIsAmount() {
-		return false
-	}
-	if !l.fillPlaces(t.kind, [roleCount]bool{}) {
-		return false
-	}
-	if l.columns[0].unclear || l.columns[1].unclear {
-		l.doubt = l.whoPays(0, 1)
-	} else if l.columns[2].unclear {
-		l.doubt = l.notNamed(roleAmount, []int{2})
-	}
-	return true
+	return l.doubt
 }
 
-// thirdIsAmount reports whether the third column is named as the amount, or is the only one that
-// can be it.
-func (l *layout) thirdIsAmount() bool {
-	c := l.columns[2]
-	if c.role == roleAmount && !c.unclear {
+// isHarmless reports whether the header of a column lets it be ignored. A cell can still overrule
+// that; see objection.
+func (t *table) isHarmless(l *layout, c column) bool {
+	r, fallback := t.kind.roleOf(c.heading), t.kind.fallbackOf(c.heading)
+	switch {
+	case l.header == nil:
 		return true
+	case r != roleNone: // --columns or a better header has decided against it
+		return l.settled[r] || r == roleReference || r.isAccount() && c.form == formText
+	case c.exported:
+		return true
+	case fallback == roleID:
+		return l.settled[roleID]
+	case fallback.isAccount():
+		return c.form == formText
+	case payslipHeaders[c.bare]:
+		return t.kind == paymentKind && slices.ContainsFunc(l.columns, func(c column) bool { return c.bare == "netpay" })
 	}
-	isOther := c.namesOtherThing() || c.has(nameWord|stateWord) || c.is(invoiceHeader) || c.is(documentHeader)
-	if isOther && !c.looksPayable() && !(len(l.columns) == 3 && c.is(quantityHeader)) {
+	return harmlessHeaders[c.name]
+}
+
+// isExported reports whether column i is one that raftbank's exports add to those that are read, or
+// the index of a data frame.
+func (t *table) isExported(l *layout, i int) bool {
+	c := l.columns[i]
+	if c.text == "" {
+		return l.header != nil && i == 0 && c.form == formInteger
+	}
+	if !exportHeaders[t.kind.money][c.name] {
 		return false
 	}
-	return !slices.ContainsFunc(l.where(column.couldBeMoney), func(i int) bool { return i > 2 })
+	if t.kind == accountKind {
+		return c.name == "account" || l.index[roleBalance] >= 0 || l.settled[roleBalance] || !c.form.isNumber()
+	}
+	return slices.ContainsFunc(l.columns, func(c column) bool { return actorHeaders[c.name] })
 }
 
 func (c column) isFree() bool { return c.role == roleNone && !c.chosen }
 
-// holdsAccounts reports whether a column holds accounts: either its cells can be nothing else, or
-// they could be accounts and the header says that they are.
-func (c column) holdsAccounts() bool {
-	return c.form == formName || c.form.isAccount() && c.has(accountWord) && !c.has(unknownWord)
+func (c column) mayHoldAccounts() bool {
+	return c.form == formName || c.form.isAccount() && !c.isExplained()
 }
 
-// holdsNames reports whether a column holds something other than accounts, such as people's names.
-func (c column) holdsNames() bool { return c.form == formText || c.first == "" && c.has(otherWord) }
+// isExplained reports whether it is known what a column without a role contains.
+func (c column) isExplained() bool { return c.exported || c.harmless && c.text != "" }
 
-// assignByHeader gives a role to the column whose header fits best. The cells decide between a party's
-// name and its account, and between headers that fit equally well.
-func (t *table) assignByHeader(l *layout, r role) error {
-	var best []int
-	bestScore, bestRank := 0, 0
+func (c column) mayHoldMoney() bool {
+	return c.form.isNumber() && !c.isCode() && !c.isExplained()
+}
+
+// where returns the columns that pass a test, of those without a role that the user has not named.
+func (l *layout) where(test func(column) bool) (found []int) {
 	for i, c := range l.columns {
-		named, rank := t.kind.classify(c.heading, c.first)
-		if named != r || !c.isFree() || r == roleAmount && c.detail {
-			continue
-		}
-		score := 4 * rank
-		if r.isAccount() && c.form.isAccount() && rank > rankUnclear {
-			score += 40
-		}
-		switch {
-		case r == roleName && c.form == formName && rank > rankUnclear:
-			score += 8
-		case r.isAccount() && c.form == formName:
-			score += 2
-		case r.isAccount() && rank == rankUnclear && c.holdsAccounts(), r.isMoney() && (c.form.isNumber() || c.form == formUnknown):
-			score++
-		}
-		if score > bestScore {
-			best, bestScore, bestRank = nil, score, rank
-		}
-		if score == bestScore {
-			best = append(best, i)
+		if c.isFree() && test(c) {
+			found = append(found, i)
 		}
 	}
-	if best == nil {
-		return nil
-	}
-	last := best[len(best)-1]
-	rivalsLast := func(i int) bool { return i != last && max(l.columns[i].finality(), 1) >= l.columns[last].finality() }
-	if r == roleAmount && l.numbersBefore(last) != nil && !slices.ContainsFunc(best, rivalsLast) { // Amount, Fee, Payout
-		best = []int{last}
-	}
-	if r == roleCreditLine && !slices.ContainsFunc(best, func(i int) bool { return l.columns[i].grantsCredit() }) {
-		best = best[:1] // readLimit refuses it, with better advice than a choice
-	}
-	onlyNames := r.isAccount() && !slices.ContainsFunc(best, func(i int) bool { return !l.columns[i].holdsNames() }) // see assignAccounts
-	if len(best) > 1 && !onlyNames && r != roleReference && r != roleDate && r != roleCurrency && r != roleType {
-		return l.either(r, best)
-	}
-	l.assign(best[0], r)
-	l.columns[best[0]].unclear = bestRank == rankUnclear && (r.isAccount() || r == t.kind.money)
-	return nil
-}
-
-// dropLonePreposition takes a role away from a header such as "a" unless the other direction is named
-// too: in "a,b,c" it is only a letter.
-func (l *layout) dropLonePreposition() {
-	for _, pair := range [][2]role{{roleFrom, roleTo}, {roleTo, roleFrom}} {
-		if i := l.index[pair[0]]; i >= 0 && l.index[pair[1]] < 0 && !l.columns[i].chosen && !l.columns[i].has(payerSide|payeeSide) {
-			l.unassign(pair[0])
-		}
-	}
-}
-
-// candidates returns the columns without a role whose cells could be the accounts of r. A column
-// after the amount with a header such as "Expense account" describes the payment, and is not a
-// candidate.
-func (t *table) candidates(l *layout, r role) []int {
-	own, other := payeeSide, payerSide
-	if r == roleFrom {
-		own, other = other, own
-	}
-	found := l.where(func(c column) bool {
-		isPayer := r == roleTo && c.constant && c.first == t.options.From
-		return c.isFree() && c.holdsAccounts() && (r == roleName || !c.has(other)) && !isPayer && !c.has(referenceWord|noteWord|dateWord)
-	})
-	sure := slices.ContainsFunc(found, func(i int) bool {
-		c := l.columns[i]
-		return c.form == formName && c.has(accountWord) && !c.has(unknownWord)
-	})
-	return slices.DeleteFunc(found, func(i int) bool {
-		c, money := l.columns[i], l.index[t.kind.money]
-		return sure && c.form != formName || money >= 0 && i > money && c.has(unknownWord) && !c.has(own)
-	})
-}
-
-// assignAccounts finds the column of the payees, or of the names in a file of accounts. Unless a
-// clear header is above it, it must be the only column of account names, and its header must not
-// have an unknown word.
-func (t *table) assignAccounts(l *layout, r role) error {
-	i, c := l.index[r], *l.column(r)
-	holdsPeople := !c.chosen && c.holdsNames() && (c.first != "" || c.unclear)
-	if i >= 0 && !holdsPeople && (!c.unclear || c.form != formName) {
-		if err := t.checkRivals(l, r); err != nil || !l.column(r).unclear {
-			return err
-		}
-		return t.unclearAccounts(l, r)
-	}
-	l.unassign(r)
-	found := t.candidates(l, r)
-	if holdsPeople && !c.constant { // different people do not share an account
-		found = slices.DeleteFunc(found, func(j int) bool { return l.columns[j].constant })
-	}
-	sole := len(found) == 1 && l.columns[found[0]].form == formName && !l.columns[found[0]].has(unknownWord)
-	switch {
-	case sole && (holdsPeople || found[0] == i || i < 0 && !t.mayDescribe(l, found[0])):
-		l.assign(found[0], r)
-	case len(found) == 0 && holdsPeople && !c.unclear:
-		l.assign(i, r) // each line reports why its cell is no account
-	default:
-		return t.unclearAccounts(l, r)
-	}
-	return nil
-}
-
-// mayDescribe reports whether the accounts in column i may only describe the line, because another
-// column has as good a claim.
-func (t *table) mayDescribe(l *layout, i int) bool {
-	c, money := l.columns[i], l.index[t.kind.money]
-	for _, j := range l.where(column.isFree) {
-		other := l.columns[j]
-		switch {
-		case j == i, other.constant && other.first == t.options.From:
-		case other.form == formName && !c.has(accountWord):
-			return true
-		case other.couldBeAccounts() && j < money && (money < i || !c.isSpare() || c.text == "" && l.header != nil):
-			return true
-		}
-	}
-	return false
-}
-
-// checkPayer refuses a payer that no clear header names. With --from the header need not be clear,
-// because every line has to name that account.
-func (t *table) checkPayer(l *layout) error {
-	i, c := l.index[roleFrom], l.column(roleFrom)
-	given := t.options.From != ""
-	if !given && (i < 0 || c.unclear) {
-		return t.unclearPayer(l)
-	}
-	if c.chosen || c.form != formText {
-		return nil
-	}
-	found := t.candidates(l, roleFrom)
-	isPayers := func(j int) bool { return j == i+1 || l.columns[j].has(payerSide) }
-	if given && c.constant && !slices.ContainsFunc(found, isPayers) {
-		l.unassign(roleFrom) // the name of the account that --from gives
-	} else if found != nil {
-		return l.notNamed(roleFrom, found)
-	}
-	return nil
-}
-
-// assignMoney refuses a column of money that no clear header names. A file without a header may
-// have one column of numbers, after the accounts. It must have no title, which could be a header.
-func (t *table) assignMoney(l *layout) error {
-	r := t.kind.money
-	if l.index[r] >= 0 && !l.column(r).unclear {
-		return nil
-	}
-	l.unassign(r)
-	found := l.where(column.couldBeMoney)
-	if l.header == nil && len(t.top) == 0 && len(found) == 1 && found[0] > l.index[roleTo] {
-		l.assign(found[0], r)
-		return nil
-	}
-	if found == nil {
-		found = l.where(func(c column) bool { return c.isFree() && c.form.isNumber() && !c.isCounter() })
-	}
-	for _, i := range found {
-		if r == roleBalance && l.columns[i].mayBeOwed() {
-			return l.owed(i)
-		}
-	}
-	return cmp.Or(l.notNamed(r, found), t.noColumn(r))
-}
-
-func (c column) couldBeAccounts() bool {
-	return c.isSpare() && c.form.isAccount() && !c.has(currencyWord)
-}
-
-func (c column) couldBeMoney() bool {
-	return c.isFree() && (c.looksPayable() || c.form.isNumber() && c.isSpare())
-}
-
-// couldBeBalance is false for "account", which has the numbers of accounts in raftbank's exports.
-func (c column) couldBeBalance() bool {
-	isSum := c.form != formText && isNumber(c.first) && !c.isCounter() && !c.has(idWord|dateWord)
-	return c.isFree() && c.key() != "account" && (c.looksPayable() || c.has(balanceWord) || isSum)
-}
-
-// isSpare reports whether a column has no role, and its header does not rule out a required one.
-func (c column) isSpare() bool {
-	return c.isFree() && !c.isCounter() && !c.has(dateWord|otherWord|noteWord|referenceWord)
-}
-
-// checkRivals handles a column of numbers or codes, such as "Payee ID", beside another column that
-// holds accounts too. Account names take the role from an id; otherwise the user has to choose.
-func (t *table) checkRivals(l *layout, r role) error {
-	i := l.index[r]
-	if !r.isAccount() || i < 0 || l.positional(t.kind) && !l.columns[i].unclear {
-		return nil
-	}
-	c, money := l.columns[i], l.index[t.kind.money]
-	if c.chosen || c.form != formInteger && c.form != formWord || c.has(accountWord) && !c.unclear {
-		return nil
-	}
-	weak, opposite := c.unclear || c.has(idWord|numberWord), roleFrom
-	if r == roleFrom {
-		opposite = roleTo
-	}
-	rivals := slices.DeleteFunc(t.candidates(l, r), func(j int) bool {
-		switch rival, other := l.columns[j], l.index[opposite]; {
-		case other >= 0 && (i < other) != (j < other), r == roleFrom && j < i, l.positional(t.kind) && (j > money || rival.form != formName):
-			return true // it is beside the other party, or an addition to the usual three columns
-		case rival.form == formName:
-			return !weak && !rival.has(accountWord)
-		default:
-			return r == roleName || rival.form != c.form && !c.has(idWord|numberWord) || !weak && j > money
-		}
-	})
-	if len(rivals) == 0 {
-		return nil
-	}
-	if j := rivals[0]; len(rivals) == 1 && weak && r != roleFrom && j < money && l.columns[j].form == formName && !l.columns[j].has(unknownWord) {
-		l.unassign(r)
-		l.assign(j, r)
-		return nil
-	}
-	return l.either(r, append([]int{i}, rivals...))
+	return found
 }

@@ -45,7 +45,7 @@ func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		// Draw a form and the payments.
 		header := pick(t, "header", []any{"from", "to", "amount", "reference", "date"}, []any{"Auftraggeber", "Empfänger", "Betrag (EUR)", "Verwendungszweck", "Datum"},
-			[]any{"DbtrAcct", "CdtrAcct", "InstdAmt", "RmtInf", "ReqdExctnDt"}, []any{"ORDENANTE", "BENEFICIARIO", "IMPORTE", "CONCEPTO", "FECHA"})
+			[]any{"DbtrAcct", "CdtrAcct", "InstdAmt", "RmtInf", "Pay date"}, []any{"DEBIT ACCOUNT", "Paid-to", "IMPORTE", "memo", "payment_date"})
 		marks := pick(t, "marks", [2]string{"", "."}, [2]string{"", ","}, [2]string{",", "."}, [2]string{".", ","}, [2]string{"\u00a0", ","}, [2]string{"'", "."})
 		money, day := pick(t, "money", "%s", "%s €", "€%s", "EUR %s"), pick(t, "day", time.DateOnly, "02.01.2006", "2 Jan 2006", "2006/01/02")
 		isWorkbook, order := rapid.IntRange(0, 4).Draw(t, "workbook") == 0, rapid.Permutation([]int{0, 1, 2, 3, 4}).Draw(t, "order")

@@ -10,8 +10,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/width"
-
 	"raftbank/internal/core/shard"
 )
 
@@ -67,7 +65,7 @@ func (t *table) prepare(r row) (cells []cell, skip bool, err error) {
 		return nil, false, err
 	}
 	t.previous = cells
-	return cells, false, t.checkIgnored(r.line, cells)
+	return cells, false, nil
 }
 
 // isUnused reports whether a row of a template was not filled in. It has no payee or name, and only its
@@ -84,7 +82,7 @@ func (t *table) isUnused(cells []cell) bool {
 		case col.role == roleTo || col.role == roleName:
 			return false
 		case isNumber(c.text) && !strings.ContainsAny(c.text, "123456789"), c.text == "-":
-		case col.role.isMoney(), c.text != at(t.previous, i).text && !(allDigits(c.text) && col.role != roleFrom && (col.isCounter() || t.layout.numbersRows(i))):
+		case col.role.isMoney(), c.text != at(t.previous, i).text && !(allDigits(c.text) && col.role != roleFrom && (col.isCode() || t.layout.numbersRows(i))):
 			return false
 		}
 	}
@@ -232,37 +230,6 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 	return true
 }
 
-// checkMoney refuses a number in the ignored column i if the headers leave open that it is the money
-// that the user means. Beside a clear amount, numbers under an unknown header are ignored.
-func (t *table) checkMoney(i int, value cell) error {
-	l := t.layout
-	c, money := &l.columns[i], l.column(t.kind.money)
-	if c.chosen || money.chosen || c.explained || c.detail || !isNumber(value.text) || formOf(value) == formText {
-		return nil
-	}
-	decimal, refuse := !allDigits(value.text) || showsMoney(value), false
-	switch {
-	case !decimal && l.numbersRows(i) && !c.looksPayable():
-	case c.namesOtherThing(): // in a file of accounts, a credit line can hide under such a header too
-		refuse = t.kind == accountKind && (c.words == "line" || c.has(payeeHint) && !c.has(idWord|numberWord|accountWord) ||
-			!c.has(otherWord|dateWord) && formOf(value) == formDecimal && !strings.ContainsAny(value.text, " -"))
-	case t.kind == paymentKind && c.has(balanceWord|limitWord|otherWord|payerWord|payeeWord):
-	case t.kind == accountKind || c.text == "" || c.due:
-		refuse = true
-	case money.due && money.has(amountHint) && !c.has(amountWord): // "Net à payer" includes the other columns of a payroll
-	case c.has(amountWord | amountHint), c.isPrice() && !money.has(amountWord), decimal && (c.isGross() || c.isNet() || !c.has(unknownWord)):
-		refuse = true
-	}
-	if !refuse {
-		return nil
-	}
-	if t.kind == accountKind && !c.looksPayable() {
-		return fmt.Errorf("the column is unknown, and %s could be money: choose --columns credit_line=%s for an overdraft "+
-			"or --columns max_balance=%[2]s for a maximum balance, or leave it out with --columns ignore=%[2]s", quote(value.text), columnLetter(i))
-	}
-	return fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, l.offer(t.kind.money, slices.DeleteFunc([]int{l.index[t.kind.money], i}, func(j int) bool { return j < 0 })))
-}
-
 // numbersRows reports whether column i has whole numbers and comes before the payee or name.
 func (l *layout) numbersRows(i int) bool {
 	return l.columns[i].form == formInteger && i < max(l.index[roleTo], l.index[roleName])
@@ -279,55 +246,8 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 	if err != nil {
 		return a, l.blame(i, err)
 	}
-	a = a.with(l.column(r).unit)
-	own := a
-	for j, c := range cells {
-		col := column{}
-		if j < len(l.columns) {
-			col = l.columns[j]
-		}
-		switch {
-		case c.text == "" || col.chosen && col.role == roleNone || col.explained:
-		case col.role == roleCurrency || col.role == roleNone && col.has(currencyWord):
-			u, ok := t.options.unitsOf(strings.TrimSuffix(width.Fold.String(c.text), "."))
-			// "Unit" and "Business unit" may well be something else.
-			if !ok && col.role == roleCurrency && (col.chosen || !col.has(unknownWord) && !unitHeaders[fold(col.text)]) {
-				return a, l.blame(j, fmt.Errorf("unknown currency %s: must be an ISO 4217 code or be defined under [decimals] in the configuration", quote(c.text)))
-			}
-			a = a.with(u)
-			t.noteUnit(cells, j, u, own)
-		case col.role == roleNone && (!col.has(nameWord) || col.is(assetHeader)): // Sterling is also a person
-			u := t.options.unitInNote(c.text, col.text == "")
-			a = a.with(u)
-			t.noteUnit(cells, j, u, own)
-		}
-	}
-	a, err = t.checkScales(cells, a)
+	a, err = t.withCellUnits(cells, a.with(l.column(r).unit))
 	return t.withTitle(a), err
-}
-
-// noteUnit records that the cell of column i gave a unit to an amount. own is that amount with only
-// the units of its cell and its header.
-func (t *table) noteUnit(cells []cell, i int, u unit, own Amount) {
-	l := t.layout
-	if i >= len(l.columns) || u == (unit{}) {
-		return
-	}
-	if l.unitColumn < 0 && !slices.Contains(t.choices, choice{role: roleCurrency}) {
-		l.unitColumn = i
-	}
-	named, _ := t.options.unitsOf(at(cells, l.unitColumn).text)
-	own = own.with(named)
-	c := &l.columns[i]
-	c.cellUnit = u
-	c.addsUnit = c.addsUnit || own.with(u) != own
-}
-
-// unitInNote returns the unit that a cell of free text consists of, if any. anyCode also admits rare
-// currency codes, if they are in capitals.
-func (o *Options) unitInNote(text string, anyCode bool) unit {
-	u, _ := o.unitOf(text, anyCode && len(text) <= 4 && text == strings.ToUpper(text) && o.isCurrency(text))
-	return u
 }
 
 // totals adds up the amounts of a table, to check its rows of totals.
@@ -379,13 +299,21 @@ func (s *totals) check(a Amount, where string) error {
 			break
 		}
 	}
-	sum := new(big.Rat).SetFrac(&s.all, big.NewInt(1e18)).FloatString(totalDecimals)
 	fix := "correct the lines or the total, or delete this row"
 	if s.unsure {
 		fix = "pass --decimal-mark if an amount such as 1.300 has a thousands separator. Otherwise " + fix
 	}
-	return fmt.Errorf("the total is %s, but the lines %s it add up to %s: %s", a.Number, where, strings.TrimSuffix(strings.TrimRight(sum, "0"), "."), fix)
+	return fmt.Errorf("the total is %s, but the lines %s it add up to %s: %s", a.Number, where, decimalText(&s.all), fix)
 }
+
+// decimalText writes a number that has totalDecimals, without trailing zeros.
+func decimalText(n *big.Int) string {
+	text := new(big.Rat).SetFrac(n, big.NewInt(1e18)).FloatString(totalDecimals)
+	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+}
+
+var totalWords = setOf("total totals subtotal sum summe gesamt gesamtsumme gesamtbetrag zwischensumme endsumme insgesamt ergebnis gesamtergebnis " +
+	"totale totaal totalt totaux somme suma soma razem celkem summa yhteensa итого")
 
 // isTotalLabel reports whether a cell says "Total", "Summe:" or "Grand total".
 func isTotalLabel(c cell) bool {
@@ -490,7 +418,7 @@ func parseAccount(c cell) (string, error) {
 	case isAccount(lower) && (lower == text || strings.ContainsAny(text, ":@")):
 		return lower, nil
 	case isAccount(lower):
-		return "", fmt.Errorf("invalid account name %s: names have no capital letters; write %s", quote(text), lower)
+		return "", fmt.Errorf("invalid account name %s: names have no capital letters; write %s", quote(text), quote(lower))
 	case isNumber(text):
 		return "", fmt.Errorf("invalid account number %s: use digits only", quote(text))
 	}

@@ -3,10 +3,8 @@ package payfile
 // This file looks at the first rows of a table to find out what its columns hold.
 
 import (
-	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -50,18 +48,15 @@ func formOf(c cell) form {
 	return formWord
 }
 
+// looksLikeDate reports whether a cell is written or formatted as a date.
+func looksLikeDate(c cell) bool {
+	return dateCell.MatchString(c.text) || c.number && formOf(c) == formText
+}
+
 // showsMoney reports whether a cell's number format adds a currency or decimal places.
 func showsMoney(c cell) bool {
 	shown, err := (&Options{DecimalMark: '.'}).parseAmount(c.shownNumber())
 	return c.shown != c.text && err == nil && (shown.Currencies != "" || strings.Contains(shown.Number, "."))
-}
-
-// magnitude returns the absolute value of a cell, or 0 if it has none. It is only used to compare
-// columns, so floating point is exact enough.
-func (o *Options) magnitude(c cell) float64 {
-	a, _ := o.amountOf(c)
-	f, _ := strconv.ParseFloat(a.Number, 64)
-	return math.Abs(f)
 }
 
 // content is what the sample says about a column.
@@ -69,36 +64,32 @@ type content struct {
 	form     form
 	first    string // the first value
 	constant bool   // every row has that value
-	signs    bool   // all values are marks such as Dr and Cr
-	sparse   bool   // some rows are empty or zero
-	signed   bool   // a good part of the rows are negative
+	blanks   bool   // some row has nothing
+	gaps     bool   // some row has nothing, or a placeholder such as N/A
+	isDate   bool   // the first value is a date
 	decimals bool   // some number has decimal places, as 3.00 does
 	fraction bool   // some number is not whole
 }
 
 func contentOf(sample [][]cell, i int) content {
 	var n [formCount]int
-	c := content{constant: true, signs: true}
-	negative := 0
+	c := content{constant: true}
 	for _, cells := range sample {
 		value := at(cells, i)
 		n[formOf(value)]++
 		if c.first == "" {
 			c.first = value.text
+			c.isDate = looksLikeDate(value)
 		}
 		c.constant = c.constant && value.text == at(sample[0], i).text
-		c.signs = c.signs && (value.text == "" || signValues[value.word()])
-		c.sparse = c.sparse || !strings.ContainsAny(value.text, "123456789")
+		c.blanks = c.blanks || value.text == ""
+		c.gaps = c.gaps || noValue.MatchString(cell{text: value.value()}.word())
 		a, _ := (&Options{}).amountOf(value)
-		if a.Negative() {
-			negative++
-		}
 		if _, places, found := strings.Cut(a.Number, "."); found && !a.Unsure {
 			c.decimals = true
 			c.fraction = c.fraction || strings.Trim(places, "0") != ""
 		}
 	}
-	c.signed = negative > len(sample)/4
 	accounts, others := n[formName]+n[formWord]+n[formInteger], n[formDecimal]+n[formText]
 	switch {
 	case n[formName] > 0 && accounts >= others:
@@ -155,17 +146,25 @@ func (r row) split(separator byte) []cell {
 
 // sample splits the rows that look like entries in the columns of a header.
 func (t *table) sample(rows []row, header []cell, separator byte) (sample [][]cell) {
-	aligned := separator == '\t' && filled(header) == 3 && filled(header[:3]) < 3 && header[0].text != ""
 	for _, r := range rows {
-		cells := r.split(separator)
-		if n := filled(cells); n < 2 || aligned && n == 3 || strings.HasPrefix(r.text, "(") || len(t.claimsIn(r)) > 0 || slices.ContainsFunc(cells, isTotalLabel) {
-			continue
-		}
-		if slices.ContainsFunc(cells, isValue) {
+		if cells := t.sampleCells(r, header, separator); cells != nil {
 			sample = append(sample, cells)
 		}
 	}
 	return sample
+}
+
+// sampleCells returns nil for a row that is no entry, or whose cells may not be below their headers.
+func (t *table) sampleCells(r row, header []cell, separator byte) []cell {
+	aligned := separator == '\t' && filled(header) == 3 && filled(header[:3]) < 3 && header[0].text != ""
+	cells := r.split(separator)
+	if n := filled(cells); n < 2 || aligned && n == 3 || strings.HasPrefix(r.text, "(") || !slices.ContainsFunc(cells, isValue) {
+		return nil
+	}
+	if len(t.claimsIn(r)) > 0 || slices.ContainsFunc(cells, isTotalLabel) {
+		return nil
+	}
+	return cells
 }
 
 // joinHeader returns the header that two rows form, or nil if they do not: the upper row names groups
@@ -177,10 +176,11 @@ func (t *table) joinHeader(upper, lower []cell) []cell {
 	joined, group, grouped, known := make([]cell, max(len(upper), len(lower))), "", false, false
 	for i := range joined {
 		above, below := at(upper, i).text, at(lower, i).text
-		if below != "" && group != "" && (above == "" || above == group) {
+		standsAlone := t.roleOf(at(lower, i)).isMoney()
+		if below != "" && !standsAlone && group != "" && (above == "" || above == group) {
 			above, grouped = group, true
 		}
-		known = known || t.options.readHeading(below).has(accountWord|nameWord|amountWord|amountHint|payeeWord)
+		known = known || t.kind.knows(t.options.readHeading(below))
 		joined[i].text, group = strings.TrimSpace(above+" "+below), above
 	}
 	if !grouped || !known {
@@ -199,7 +199,8 @@ func (t *table) holdsEntries(top []row) bool {
 	sample := t.sample(top[index+1:], header, 0)
 	for i := range max(len(header), len(top[len(top)-1].cells)) {
 		h, f := t.options.readHeading(at(header, i).text), contentOf(sample, i).form
-		if h.looksPayable() || t.kind == accountKind && h.has(balanceWord|currencyWord) || f == formDecimal || f == formInteger && !h.namesOtherThing() {
+		r := t.kind.roleOf(h)
+		if r.isMoney() || t.kind == accountKind && r == roleCurrency || f == formDecimal || f == formInteger && !t.kind.knows(h) && !h.isCode() {
 			return true
 		}
 	}

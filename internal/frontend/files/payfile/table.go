@@ -40,14 +40,14 @@ type Options struct {
 	Unitless bool
 	// IsCurrency recognises the bank's own codes, in addition to those of ISO 4217; nil: it has none.
 	IsCurrency func(code string) bool
-	// Strict fills in Summary.Unnamed, and makes a Problem of a value that is in no column.
+	// Strict refuses the columns that have none of raftbank's own headers and are not in Columns. It
+	// also makes a Problem of a value that is in no column.
 	Strict bool
 	// EarlierIDs makes a Problem of two payments whose ids differ, but whose EarlierIDs do not.
 	EarlierIDs bool
 	// KeepOthers fills in Payment.Others.
 	KeepOthers bool
-	// Today is the current date, in the form 2026-12-31. An account with an earlier expiry date
-	// counts as expired. If Today is empty, no account does.
+	// Today is the current date, in the form 2026-12-31.
 	Today string
 	// Progress is called now and then with the number of the line that is being read; nil: never.
 	Progress func(line int)
@@ -106,9 +106,7 @@ type Summary struct {
 	HeaderNote string
 	// NoteWarning is set if notes were too long to be stored as references.
 	NoteWarning string
-	// ExpiryWarning is set if accounts have expiry dates, which the bank does not enforce.
-	ExpiryWarning string
-	// IDWarning is set if a sheet may not store an id as it was meant, or if ids seem to be ignored.
+	// IDWarning is set if a sheet may not store an id as it was meant.
 	IDWarning   string
 	OtherSheets []string // sheets that have content and were not read
 	Columns     []Column // nil: the file has no header, and is read by position
@@ -118,8 +116,8 @@ type Summary struct {
 	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
 	// or the user has settled which column has the effective dates.
 	UnusedDates map[string]string
-	// Unnamed is set only with Options.Strict. The caller must refuse a file that has any.
-	Unnamed []Unnamed
+	// Refusal is set if the user has to name columns. The caller must then not use the entries.
+	Refusal *Refusal
 
 	categories []Category // by column
 }
@@ -167,6 +165,10 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 		if n > MaxEntries {
 			return &Problem{r.line, fmt.Sprintf("the file has more than %d rows: split it", MaxEntries)}
 		}
+		if t.layout != nil && t.layout.incomplete {
+			t.surveyRow(r)
+			continue
+		}
 		cells, skip, err := t.prepare(r)
 		if err == nil && !skip {
 			for _, footer := range t.footers {
@@ -183,19 +185,19 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 			t.summary.Problems.Add(r.line, err.Error())
 		}
 	}
+	if t.layout != nil && t.layout.incomplete {
+		t.summary.Refusal = t.refusal()
+		return ctx.Err()
+	}
 	t.finishRemarks()
 	hasHeader := t.courseHeader != nil || t.layout != nil && t.layout.header != nil
 	t.summary.Empty = !hasHeader && !t.started && t.remarks.origin.Batch == "" && !t.remarks.retryNotice
 	if t.layout != nil {
-		t.finishMarks()
-		t.layout.checkMixedDirections(&t.summary.Problems)
 		if p := t.dates.unsettled(); p != nil {
 			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[p.role])+": "+p.Text)
 		}
 		t.layout.describe(t.kind, t.summary)
-		if t.options.Strict {
-			t.summary.Unnamed = t.unnamedColumns()
-		}
+		t.summary.Refusal = t.refusal()
 	}
 	return nil
 }
@@ -293,7 +295,7 @@ func (t *table) hidesRow(r row) bool {
 	case knownError.MatchString(text), len(cells) >= 3 && anyError.MatchString(first) && hasDigit(text):
 		return true
 	case t.layout == nil && !t.started:
-		return t.isClearHeader(cells) || t.isNumberedHeader(cells)
+		return t.reordersColumns(cells) || t.isNumberedHeader(cells)
 	case t.layout == nil:
 		return false
 	}
@@ -304,13 +306,20 @@ func (t *table) hidesRow(r row) bool {
 	return !strings.HasPrefix(text, "# ") || allDigits(strings.TrimLeft(first, "# ")) || t.hasAccounts(cells) && isNumber(at(cells, t.layout.index[t.kind.money]).text)
 }
 
-// isClearHeader reports whether a comment names its columns, and so would change how lines are read.
-func (t *table) isClearHeader(cells []cell) bool {
-	if !t.namesColumns(cells) {
+// reordersColumns reports whether a comment would change how lines are read if it were the header.
+func (t *table) reordersColumns(cells []cell) bool {
+	if slices.ContainsFunc(cells, isValue) || filled(cells) < 3 && !t.namesColumns(cells) {
 		return false
 	}
-	l, err := t.newLayout(cells, len(cells), nil)
-	return err == nil && l.doubt == nil && (!l.positional(t.kind) || l.columns[2].unit.isScaled())
+	var namesAccount, differs bool
+	for i, c := range cells {
+		h := t.options.readHeading(c.text)
+		r := t.kind.roleOf(h)
+		place := slices.Index(t.kind.roles[:3], r)
+		namesAccount = namesAccount || r.isAccount()
+		differs = differs || place >= 0 && place != i || h.unit.isScaled()
+	}
+	return namesAccount && differs
 }
 
 // isNumberedHeader reports whether cells are a header whose first column is "#". A tab after the #
@@ -320,8 +329,9 @@ func (t *table) isNumberedHeader(cells []cell) bool {
 	if len(cells) < 2 || cells[0].text != "#" || slices.ContainsFunc(cells, isValue) {
 		return false
 	}
-	named, _ := t.kind.classify(t.options.readHeading(cells[1].text), "")
-	return len(cells) > 2 || named == t.kind.money && t.options.From != "" && len(t.choices) > 0
+	h := t.options.readHeading(cells[1].text)
+	isMoney := t.kind.roleOf(h) == t.kind.money || h.unit != unit{}
+	return len(cells) > 2 || isMoney && t.options.From != "" && len(t.choices) > 0
 }
 
 func (u unit) isScaled() bool { return u.scale != Major }

@@ -19,8 +19,7 @@ var effectiveHeader = regexp.MustCompile(`^(effective ?(date|dt|day|datum)|eff (
 	`fecha efectiva|data (effettiva|efetiva))( (yy|yyyy|jj|jjjj|aa|aaaa|mm|dd|tt|yyyymmdd|iso|utc|optional))*$`)
 
 var (
-	bookingHeader = regexp.MustCompile(`^(post(ing|ed)?|booked|entry|settlement|accounting|gl|payroll|payout|check|zahl|auszahlungs) ?(date|datum|tag|on|at)\b|^(pay ?day|buchungstag)$`)
-	dateCell      = regexp.MustCompile(`^(\d{1,4}[-/. ]+(\d\d?|\pL{3,9})[-/. ]+\d{1,4}|\pL{3,9}\.? \d\d?,? \d{4}|20\d{6})($|[T, ]+\d\d?:)`)
+	dateCell = regexp.MustCompile(`^(\d{1,4}[-/. ]+(\d\d?|\pL{3,9})[-/. ]+\d{1,4}|\pL{3,9}\.? \d\d?,? \d{4}|20\d{6})($|[T, ]+\d\d?:)`)
 )
 
 // HasTerms reports whether the payment has an effective date or may overdraw.
@@ -114,8 +113,8 @@ func (t *table) noteUnusedDates(cells []cell, line int) {
 		return
 	}
 	for i, c := range cells {
-		unused := i >= len(l.columns) || l.columns[i].isFree() && !l.columns[i].marks.expiry
-		if !unused || !dateCell.MatchString(c.text) && !(c.number && formOf(c) == formText) {
+		unused := i >= len(l.columns) || l.columns[i].isFree()
+		if !unused || !looksLikeDate(c) {
 			continue
 		}
 		letter, days := columnLetter(i), t.dates.readings(c)
@@ -131,15 +130,16 @@ func (t *table) noteUnusedDates(cells []cell, line int) {
 func (r *paymentReader) findRivalDates(l *layout) {
 	effective := slices.IndexFunc(l.columns, func(c column) bool { return c.is(effectiveHeader) && c.first != "" })
 	rival := slices.IndexFunc(l.columns, func(c column) bool {
-		named, _ := paymentRole(c.heading, c.first)
-		return c.first != "" && (named == roleDate && c.words != "date" && !c.is(unpaidHeader) || c.is(bookingHeader))
+		return c.first != "" && paymentKind.roleOf(c.heading) == roleDate && c.name != "date"
 	})
 	if effective < 0 || rival < 0 {
 		return
 	}
 	r.earlierDateColumn = effective
 	if l.index[roleEffectiveDate] == effective && !l.columns[effective].chosen && !l.columns[rival].chosen {
-		r.DateDoubt = fmt.Errorf("%w, or book every line today with --columns effective_date=", l.either(roleEffectiveDate, []int{effective, rival}))
+		r.DateDoubt = fmt.Errorf("two columns could be the effective date: choose --columns effective_date=%s for %s, or --columns effective_date=%s for %s, "+
+			"or book every line today with --columns effective_date=",
+			columnLetter(effective), quote(l.columns[effective].text), columnLetter(rival), quote(l.columns[rival].text))
 	}
 }
 

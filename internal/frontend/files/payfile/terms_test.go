@@ -21,7 +21,7 @@ func TestTerms(t *testing.T) {
 		{"effective_date" + line + "2026-01-31", "effective_date=", "a:x>b:x 1"},
 		{"date,effective_date" + line + "2026-01-31,01/02/2026", "", `bad line 2: column E ("effective_date"): the date "01/02/2026" can mean`},
 		{"effective_date" + line + "2026-02-30", "", "leave the column out with --columns effective_date="},
-		{"effective_date,Effective Date" + line + "2026-01-31,2026-01-30", "", "could be the effective date"},
+		{"effective_date,Effective Date" + line + "2026-01-31,2026-01-30", "", "[effective_date=Effective Date,ignore=effective_date]"},
 		{"overdraw" + line + "TRUE" + line + "no" + line + "0" + line, "", "a:x>b:x 1 overdraw; a:x>b:x 1; a:x>b:x 1; a:x>b:x 1"},
 		{"overdraw" + line + "500", "", `invalid value "500": write yes or no`},
 	} {

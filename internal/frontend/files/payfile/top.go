@@ -45,8 +45,8 @@ func (t *table) isEntry(r row) bool {
 	return isAccount(at(cells, 0).text) && (code == "" || t.options.isCurrency(code)) && isNumber(at(cells, 2).text)
 }
 
-// headerCells splits a row that may be a header. Spaces separate its cells only if each word names a
-// column, or if there are three words in lower case.
+// headerCells splits a row that may be a header. Spaces separate its cells only if each word is a
+// known header, or if there are three words that are in lower case or partly known.
 func (t *table) headerCells(r row) ([]cell, byte) {
 	if body := stripComment(r.text); r.cells == nil && strings.HasSuffix(body, " ") && t.namesColumnsIn(body) {
 		r.text = body
@@ -58,11 +58,12 @@ func (t *table) headerCells(r row) ([]cell, byte) {
 	words, _ := split(r.text, ' ')
 	named := 0
 	for _, word := range words {
-		if _, rank := t.kind.classify(t.options.readHeading(word.text), ""); rank > 0 {
+		if h := t.options.readHeading(word.text); t.kind.roleOf(h) != roleNone || t.kind.fallbackOf(h) != roleNone {
 			named++
 		}
 	}
-	if len(words) >= 3 && named == len(words) || len(words) == 3 && !hasDigit(r.text) && (named > 1 || r.text == strings.ToLower(r.text)) {
+	likely := named > 1 || t.roleOf(at(words, 2)) == t.kind.money || r.text == strings.ToLower(r.text)
+	if len(words) >= 3 && named == len(words) || len(words) == 3 && !hasDigit(r.text) && likely {
 		return words, ' '
 	}
 	return cells, separator
@@ -93,8 +94,6 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 			index, cells = i, words
 		} else if !values && isCourseHeader(words) {
 			index, cells = i, words
-		} else if !values && filled(words) == 2 && index < 0 && t.namesTwoColumns(words) {
-			index, cells = i, words
 		} else if !values && filled(words) == 2 && at(words, 1).text != "" && words[0].text != "" && len(t.directions(words)) == 2 {
 			index, cells = i, []cell{words[0], words[1], {text: roleKeys[roleAmount]}} // the amounts have no header
 		} else if !values && filled(words) == 2 && index < 0 && t.headsTwoColumns(words, top[i+1:]) {
@@ -104,43 +103,31 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 	return index, cells
 }
 
-// namesTwoColumns reports whether two cells can be the header of payments that have no payer column, or
-// of accounts that have no balances.
-func (t *table) namesTwoColumns(cells []cell) bool {
-	has := func(want role) bool {
-		return slices.ContainsFunc(cells, func(c cell) bool {
-			r, _ := t.kind.classify(t.options.readHeading(c.text), "")
-			return r == want
-		})
-	}
-	return has(roleAmount) && (t.options.From != "" || t.directions(cells) == ">") || has(roleName) && (has(roleCurrency) || has(roleType))
-}
-
-// headsTwoColumns reports whether two cells are a header rather than a title, although they do not
-// name both columns. The first full row below must have two values, and one of the cells must name
-// money or be named in --columns.
+// headsTwoColumns reports whether two cells are a header rather than a title. Either they name an
+// account and one more column, or the first full row below fits them.
 func (t *table) headsTwoColumns(cells []cell, below []row) bool {
-	var values []cell
-	for i := 0; i < len(below) && filled(values) < 2; i++ {
-		values, _ = t.cellsOf(below[i])
+	named := withoutEmpty(cells)
+	first, second := t.roleOf(named[0]), t.roleOf(named[1])
+	if first != roleNone && second != roleNone && first.isAccount() != second.isAccount() {
+		return true
 	}
-	if t.kind == paymentKind && t.options.From == "" || filled(values) != 2 || !slices.ContainsFunc(values, isValue) {
-		return false
+	hasPayer := t.options.From != ""
+	for _, r := range below {
+		if values, _ := t.cellsOf(r); filled(values) >= 2 {
+			aligned := hasPayer && len(values) == len(cells) && values[0].text != t.options.From
+			if t.isEntry(r) {
+				return aligned && cells[len(cells)-1].text != "" // a spreadsheet pads a title
+			}
+			return aligned || filled(values) == 2
+		}
 	}
-	return slices.ContainsFunc(withoutEmpty(cells), func(c cell) bool {
-		h := t.options.readHeading(c.text)
-		r, _ := t.kind.classify(h, "")
-		chosen := slices.ContainsFunc(t.choices, func(x choice) bool { return fold(x.column) == fold(c.text) })
-		return chosen || r == t.kind.money || h.looksPayable()
-	})
+	return hasPayer && (first == roleAmount || second == roleAmount)
 }
 
 // directions returns which of some cells name the payer (<) and the payee (>), in their order.
 func (t *table) directions(cells []cell) (order string) {
 	for _, c := range cells {
-		if r, rank := t.kind.classify(t.options.readHeading(c.text), ""); rank > rankPartial {
-			order += map[role]string{roleFrom: "<", roleTo: ">"}[r]
-		}
+		order += map[role]string{roleFrom: "<", roleTo: ">"}[t.roleOf(c)]
 	}
 	return order
 }
@@ -178,7 +165,7 @@ func (t *table) readHeader() error {
 	}
 	first := top[max(index, titles)]
 	err = t.setLayout(top[:titles], first, header)
-	if index >= 0 && commentAt(clean(first.text)) && !t.isClearHeader(header) {
+	if index >= 0 && commentAt(clean(first.text)) && !t.namesColumns(header) {
 		err = t.explainNumberedHeader(first.line, err)
 	}
 	if err != nil {
@@ -237,6 +224,7 @@ func (t *table) setLayout(titles []row, first row, header []cell) (err error) {
 	}
 	if t.layout, err = t.newLayout(header, width, t.sample(rows, header, separator)); err == nil {
 		t.layout.separator, t.layout.subheader = separator, subheader
+		t.layout.line = first.line
 	}
 	return err
 }

@@ -178,8 +178,8 @@ func (t *table) checkSheetRow(r row) (skip bool, err error) {
 	for i, c := range r.sheet.Cells[:min(len(r.sheet.Cells), len(l.columns))] {
 		role := l.columns[i].role
 		counts = counts || role.isAccount() && (c.Uncalculated || isAccount(strings.ToLower(r.cells[i].text)) && !isTotalLabel(r.cells[i]))
-		switch { // an ignored column matters only if a number in it would be refused
-		case role == roleNone && !(c.Uncalculated && c.Stored == "" && t.checkMoney(i, cell{text: "2"}) != nil):
+		switch { // a formula without a result must not make an unknown column seem empty
+		case role == roleNone && !(c.Uncalculated && c.Stored == "" && l.columns[i].isFree() && !l.columns[i].harmless):
 		case c.Mixed:
 			return false, l.blame(i, fmt.Errorf("part of %s is struck through or raised: delete the part that does not count", quote(c.Stored)))
 		case c.Boolean && role.isAccount():

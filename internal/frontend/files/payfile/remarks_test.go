@@ -10,20 +10,10 @@ import (
 
 const oneLineFile = "from;to;amount\na:x;b:x;7,50\n"
 
-func TestAmbiguousFilesAreRefused(t *testing.T) {
+func TestRemarksThatContradictTheLinesAreRefused(t *testing.T) {
 	for _, c := range [][2]string{
-		{"from;to;Beleg;Bruttobetrag\na:x;b:x;881;7,50", `--columns amount=D for "Bruttobetrag"`},
-		{"from;to;Staff no;Gross\na:x;b:x;881;7,50", `--columns amount=D for "Gross"`},
-		{"from;to;Invoice\na:x;b:x;881", "no header clearly names the amount"},
-		{"from;to;Net;VAT;Gross\na:x;b:x;10;2;12", `with --columns amount=E for "Gross", or --columns amount=C for "Net"`},
-		{"from;to;Montant HT;Montant TTC\na:x;b:x;10;12", `with --columns amount_whole=D (or amount_minor=D if 250 means 2.50) for "Montant TTC", or`},
-		{"from;to;Amount;VAT;Total\na:x;b:x;10;2;12", `with --columns amount=E for "Total", or`},
-		{"from;to;Netto;MwSt\na:x;b:x;10;2", "does not include VAT"},
-		{"from;to;Netto;Auszahlung\na:x;b:x;10;8", `could be the amount too: choose one with --columns amount=D`},
-		{"from;to;amount;D/C\na:x;b:x;1;C", "line 2: column D (\"D/C\"): \"C\" seems to mark a debit or credit"},
-		{"from;to;amount;Kz\na:x;b:x;1;S\na:x;b:x;1;H", "seems to mark a debit or credit"},
-		{"from;to;amount;Info2\na:x;b:x;1;Cancelled", `line 2: column D ("Info2"): the line is marked "Cancelled"`},
-		{"from;to;amount;Status\na:x;b:x;1;bezahlt", "the line is marked"},
+		{"Memo,from,to,amount\n# 7 rent,a:x,b:x,1.50\nx,a:x,b:x,2", `line 2: "# 7 rent" can be a value`},
+		{"Memo,from,to,amount\nx,a:x,b:x,2\n# rent,a:x,b:x,1.50", `line 3: "# rent" can be a value`},
 		{"Nr;from;to;amount\n# 4;a:x;b:x;1", "line 2: \"# 4\" can be a value"},
 		{oneLineFile + "Amounts in cents", `line 3: the footer mentions "cents"`},
 		{oneLineFile + "Total in cents;;7,50", `line 3: the total mentions "cents"`},
@@ -34,45 +24,22 @@ func TestAmbiguousFilesAreRefused(t *testing.T) {
 		{"Count;3\n" + oneLineFile, "line 1: this row counts 3 entries, but the table has 1"},
 		{oneLineFile + "Number of payments: 3", "line 3: this row counts 3"},
 		{oneLineFile + ";;7,50", "an amount but no account"},
-		{"payee;amount\nb:x;1", "--from ACCOUNT"},
 		{"from;to;amount\na:x;zoë:x;1", "contains 'ë'"},
 	} {
 		if got := describePayments(strings.NewReader(c[0]), Options{}); !strings.Contains(got, c[1]) {
 			t.Errorf("%q\n got %s\nwant %s", c[0], got, c[1])
 		}
 	}
-	for text, want := range map[string]string{
-		"name;currency;balance;Dr/Cr\ni:x;EUR;5;Dr":      "write debts with a minus",
-		"name;currency;Debit balance\ni:x;EUR;5":         "holds debit balances",
-		"name;currency;balance\ni:x;EUR;5\nAll in cents": "the footer mentions",
-	} {
-		got := ""
-		if f, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}); err != nil {
-			got = err.Error()
-		} else {
-			f.Close()
-			if f.Problems.Count > 0 {
-				got = f.Problems.First[0].Text
-			}
-		}
-		if !strings.Contains(got, want) {
-			t.Errorf("%q\n got %s\nwant %s", text, got, want)
-		}
-	}
+	wantEach(t, Options{}, "name,currency,balance\ni:x,EUR,5\n*", "All in cents", "refused: the footer mentions")
 }
 
-func TestRemarksAndOtherColumnsAreRead(t *testing.T) {
+func TestRemarksAreRead(t *testing.T) {
 	const one = "a:x>b:x 7.50"
 	for _, c := range []struct {
 		text string
 		o    Options
 		want string
 	}{
-		{"from;to;Brutto;Steuer;Netto\na:x;b:x;9;1,50;7,50", Options{}, one},
-		{"from;to;amount;VAT\na:x;b:x;7,50;1,20", Options{}, one},
-		{"from;to;Net;VAT;Gross\na:x;b:x;6;1,50;7,50", Options{Columns: []string{"amount=E"}}, one},
-		{"from;to;amount;S/H\na:x;b:x;7,50;S", Options{Columns: []string{"ignore=D"}}, one},
-		{"from;to;amount;Size\na:x;b:x;7,50;S\na:x;b:x;7,50;M", Options{}, one + "; " + one},
 		{oneLineFile + "Currency: CHF", Options{}, one + " CHF"},
 		{oneLineFile + "# amounts in CHF", Options{}, one + " CHF"},
 		{oneLineFile + "Total CHF;;7,50\na:x;b:x;7,50\nTotal;;7,50 USD", Options{}, one + " CHF; " + one + " USD"},
@@ -80,8 +47,7 @@ func TestRemarksAndOtherColumnsAreRead(t *testing.T) {
 		{"# the amount was 50 cents too low\n# ask about USD\n" + oneLineFile, Options{}, one},
 		{"# amounts in cents\n1,2,3", Options{Unitless: true}, "1>2 3"},
 		{"Total hours: 160\nTotal 2026\nTotal;7,50\n" + oneLineFile + "Count;1;\nPrinted at 09:15\nCreated;02.03.2026;", Options{}, one},
-		{"from;to;Kwota (gr)\na:x;b:x;750", Options{}, "a:x>b:x 750 cents PLN"},
-		{"Dbtr;Cdtr;Amt/InstdAmt;Amt/InstdAmt/@Ccy;Data esecuzione\na:x;b:x;7.50;EUR;2026-03-02", Options{}, one + " EUR 2026-03-02"},
+		{"from;to;Amount (gr)\na:x;b:x;750", Options{}, "a:x>b:x 750 cents PLN"},
 		{"payee;amount\nb:x;7,50\nTotal;7,50", Options{From: "a:x"}, one},
 		{"b:x;7,50", Options{From: "a:x", Columns: []string{"to=A", "amount=B"}}, one},
 		{"Konto;Betrag\nb:x;7,50", Options{From: "a:x"}, one},
@@ -109,7 +75,6 @@ func TestStruckRowsAndSheetNames(t *testing.T) {
 func TestFilesOfStoredBatchesAreRead(t *testing.T) {
 	long := strings.Repeat("x", 141)
 	for text, want := range map[string]string{
-		"from,to,quantity\n1,2,3":                  "",
 		"from,to,amount,note\n1,2,3," + long:       "(1 in all, the first in line 2)",
 		"from,to,amount,note\n1,2,3," + long[:140]: "",
 	} {
@@ -125,5 +90,60 @@ func TestFilesOfStoredBatchesAreRead(t *testing.T) {
 	// A long reference is refused, and so is a long note after columns in another order.
 	for _, text := range []string{"from,to,amount,reference\n1,2,3,", "to,from,amount,note\n1,2,3,"} {
 		require.Contains(t, describePayments(strings.NewReader(text+long), Options{}), "the limit is 140", "%q", text)
+	}
+}
+
+func TestExportsOfSQLTools(t *testing.T) {
+	const table = "from\tto\tamount\teffective_date\tmemo\na:x\tb:x\t2.5000\tNULL\tNULL\n\n"
+	wantRead(t, Options{}, [][2]string{
+		{table + "(1 row affected)\n\nCompletion time: 2024-11-30T10:30:00.1234567+01:00", "a:x>b:x 2.5000"},
+		{table + "(1 row)", "a:x>b:x 2.5000"},
+		{table + "1 row in set (0.00 sec)", "a:x>b:x 2.5000"},
+		{table + "(2 rows)", "a:x>b:x 2.5000; bad line 4: this row counts 2 entries, but the table has 1: add the missing lines, or correct or delete this row"},
+	})
+}
+
+func TestFormatsOfSheets(t *testing.T) {
+	format := func(cell, code string) func(*excelize.File) {
+		return func(f *excelize.File) {
+			style, _ := f.NewStyle(&excelize.Style{CustomNumFmt: &code})
+			_ = f.SetCellStyle("Sheet1", cell, cell, style)
+		}
+	}
+	hide := func(column string) func(*excelize.File) {
+		return func(f *excelize.File) { _ = f.SetColVisible("Sheet1", column, false) }
+	}
+	for _, c := range []struct {
+		amount  float64
+		edit    func(*excelize.File)
+		columns []string
+		want    string
+	}{
+		{9, format("D2", `#,##0.00 "€"`), nil, "a:x>b:x 9 # 7 rent"},
+		{9, format("D2", "00000"), nil, "a:x>b:x 9 # 7 rent"},
+		{9, hide("C"), nil, `error: column C ("Amount") would be read as the amount, but is hidden`},
+		{9, hide("C"), []string{"amount=C"}, "a:x>b:x 9 #"},
+		{9, hide("D"), nil, "a:x>b:x 9 #"},
+		{4.46000000000004, format("C2", "0.00"), nil, "a:x>b:x 4.46 #"},
+		{-4.45999999999996, format("C2", "0.00;0.00"), nil, "a:x>b:x -4.46 #"},
+		{4.455, format("C2", "0.00"), nil, "a:x>b:x 4.455 #"},
+	} {
+		in := workbookOf(t, [][]any{{"Memo", "Payee", "Amount", "Week"}, {"# 7 rent", "b:x", c.amount, 8}}, c.edit)
+		if got := describePayments(in, Options{From: "a:x", Columns: c.columns}); !strings.HasPrefix(got, c.want) {
+			t.Errorf("got %s\nwant %s", got, c.want)
+		}
+	}
+}
+
+func TestSheetWithoutMoneyIsNotATable(t *testing.T) {
+	for third, want := range map[[2]any]string{{"Ort", "Bonn"}: "1>2 5", {"PLZ", 53111}: "1>2 5", {"Prämie", 100}: "--sheet NAME"} {
+		in := workbookOf(t, [][]any{{"from", "to", "amount"}, {1, 2, 5}}, func(f *excelize.File) {
+			_, _ = f.NewSheet("Other")
+			_ = f.SetSheetRow("Other", "A1", &[]any{"Name", "Konto", third[0]})
+			_ = f.SetSheetRow("Other", "A2", &[]any{"Anna", "a:x", third[1]})
+		})
+		if got := describePayments(in, Options{}); !strings.Contains(got, want) {
+			t.Errorf("%v: got %s, want %s", third, got, want)
+		}
 	}
 }

@@ -1,5 +1,7 @@
 package payfile
 
+// This file has the layout of a table, and applies --columns to it.
+
 import (
 	"cmp"
 	"fmt"
@@ -50,56 +52,41 @@ func (r role) isMoney() bool {
 	return r == roleAmount || r == roleBalance || r == roleCreditLine || r == roleMaxBalance
 }
 
-// kind describes a kind of table.
-type kind struct {
-	roles    []role // the first three are the columns of a file without a header
-	money    role
-	classify func(h heading, sample string) (role, int)
-	example  string // an example of --columns, for messages
-	signFix  string // advice for a column of debit and credit marks
+// keys returns the keys of --columns, other than "ignore".
+func (k *kind) keys() (keys []string) {
+	for _, r := range k.roles {
+		keys = append(keys, roleKeys[r])
+	}
+	return keys
 }
-
-var (
-	paymentKind = &kind{[]role{roleFrom, roleTo, roleAmount, roleCurrency, roleReference, roleDate, roleID, roleEffectiveDate, roleOverdraw},
-		roleAmount, paymentRole, "from=A,to=B,amount=C", "make sure that in every line the payer is the one who pays"}
-	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState, roleEffectiveDate, roleType, roleMaxBalance},
-		roleBalance, accountRole, "name=A,currency=B,balance=C", "write debts with a minus"}
-)
 
 // column is one column of a table.
 type column struct {
 	heading
 	content
-	role      role
-	chosen    bool // the user has named it in --columns
-	stated    bool // the user has given its unit
-	unclear   bool // its header is only partly known, and does not suffice for its role
-	used      bool // it has a value in some row
-	blamed    bool // a problem has been reported for the whole column
-	explained bool // the amount is calculated from it, or it is the currency of such a column
-	meaning   meaning
-	marks     marks
-
-	directions directions
-	cellUnit   unit // the unit that its cells gave to an amount, including any scale
-	addsUnit   bool // some line has a unit only from this column, and not from layout.unitColumn
-	detail     bool // it says "payout" or "salary", but holds something other than the amount
-
-	maybeSetting bool // it has the header of a setting, and only 0 and 1, but the sample has only customers
+	survey
+	role     role
+	chosen   bool // the user has named it in --columns, or it needs no check
+	stated   bool // the user has given its unit
+	harmless bool // its header lets it be ignored
+	exported bool // it is harmless because exports add it
 }
 
 // layout says what the columns of a table are.
 type layout struct {
-	columns    []column
-	index      [roleCount]int // the column with each role; -1: none
-	separator  byte
-	header     []cell // nil: the table has none
-	subheader  int    // the line of the header's second row; 0: none
-	sampled    int    // the number of rows in the sample
-	doubt      error  // why the header is unclear; see checkDoubt
-	unitColumn int    // the column of currencies, or else the first that gave a unit; -1: none
+	columns   []column
+	index     [roleCount]int  // the column with each role; -1: none
+	settled   [roleCount]bool // --columns gives the role a column, or says that it has none
+	separator byte
+	header    []cell // nil: the table has none
+	line      int    // the line of the header, or else of the first entry
+	subheader int    // the line of the header's second row; 0: none
+	sampled   int    // the number of rows in the sample
 
-	otherLimit bool // the column of credit lines may limit something else, so it must hold only zeros
+	doubt      error // why columns were taken on trust; see checkDoubt
+	incomplete bool  // a required role has no column, so the rows are only surveyed
+	summing    bool  // a refusal may have to offer the columns of numbers
+	unitColumn int   // the column of currencies, or else the first that gave a unit; -1: none
 }
 
 func columnLetter(i int) string {
@@ -127,7 +114,7 @@ func (l *layout) assign(i int, r role) { l.columns[i].role, l.index[r] = r, i }
 
 func (l *layout) unassign(r role) {
 	if i := l.index[r]; i >= 0 {
-		l.columns[i].role, l.columns[i].unclear, l.index[r] = roleNone, false, -1
+		l.columns[i].role, l.index[r] = roleNone, -1
 	}
 }
 
@@ -143,72 +130,63 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 	for i := range l.columns {
 		c := &l.columns[i]
 		c.heading, c.content = t.options.readHeading(at(header, i).text), contentOf(sample, i)
-		c.marks = t.marksOf(c.heading)
-		c.detail = c.describesPayout()
-		c.signs = c.signs && c.first != "" || c.namesSigns()
 	}
 	for r := range l.index {
 		l.index[r] = -1
 	}
-	settled, err := t.applyChoices(l)
-	if err != nil {
+	if err := t.applyChoices(l); err != nil {
 		return nil, err
 	}
+	l.skipActors()
 	t.assignRetryIDs(l, sample)
-	t.assignSettings(l, sample)
-	if t.kind == accountKind {
-		err = l.checkDebts()
-	} else if !settled[roleAmount] {
-		err = cmp.Or(l.checkPostings(), l.checkVAT())
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err := t.assignRoles(l, settled); err != nil {
-		return nil, err
-	}
-	t.assignLikelyIDs(l, sample)
-	l.otherLimit = !l.column(roleCreditLine).grantsCredit()
+	t.assignRoles(l)
 	l.unitColumn = l.index[roleCurrency]
-	if c := l.column(roleBalance); !c.chosen && c.mayBeOwed() {
-		return nil, l.owed(l.index[roleBalance])
-	}
-	for i, c := range l.columns {
-		if c.role.isMoney() && c.has(multiplierWord) {
-			return nil, fmt.Errorf("%s holds scaled amounts, such as thousands: write the full amounts, and rename the column", l.label(i))
-		}
-	}
-	return l, t.checkSubunits(l)
+	l.summing = l.incomplete || t.options.Strict || l.where(column.mayHoldMoney) != nil
+	return l, l.checkHeaderUnits()
 }
 
-// applyChoices applies --columns, and returns the roles that it settles.
-func (t *table) applyChoices(l *layout) (settled [roleCount]bool, err error) {
+// applyChoices applies --columns. A column may be named again to state its unit, as advice does.
+func (t *table) applyChoices(l *layout) error {
 	for _, choice := range t.choices {
-		settled[choice.role] = true
-		if choice.column == "" {
+		given := l.settled[choice.role] && choice.role != roleNone
+		l.settled[choice.role] = true
+		i := -1
+		if choice.column != "" {
+			var err error
+			if i, err = l.find(choice.column); err != nil {
+				return fmt.Errorf("--columns %s=%s: %w", roleKeys[choice.role], choice.column, err)
+			}
+		}
+		switch {
+		case given && l.index[choice.role] != i:
+			return fmt.Errorf("--columns gives %s more than once", roleKeys[choice.role])
+		case i < 0:
 			continue
-		}
-		i, err := l.find(choice.column)
-		if err != nil {
-			return settled, fmt.Errorf("--columns %s=%s: %w", roleKeys[choice.role], choice.column, err)
-		}
-		if l.columns[i].chosen {
-			return settled, fmt.Errorf("--columns names %s twice", l.label(i))
+		case l.columns[i].chosen && l.columns[i].role != choice.role:
+			return fmt.Errorf("--columns names %s twice", l.label(i))
 		}
 		l.assign(i, choice.role)
 		l.columns[i].chosen = true
 		if scale, stated := statedUnits[choice.unit]; stated {
 			if err := l.state(i, scale); err != nil {
-				return settled, err
+				return err
 			}
 		}
 	}
+	return nil
+}
+
+// skipActors exempts the last columns of raftbank's exports from every check.
+func (l *layout) skipActors() {
 	afterActors := false
-	for i, c := range l.columns {
-		afterActors = afterActors || actorHeaders[c.key()]
-		l.columns[i].chosen = c.chosen || actorHeaders[c.key()] || afterActors && lastExportHeaders[c.key()]
+	for i := range l.columns {
+		c := &l.columns[i]
+		afterActors = afterActors || actorHeaders[c.name]
+		if c.isFree() && (actorHeaders[c.name] || afterActors && lastExportHeaders[c.name]) {
+			c.chosen = true
+			c.exported = true
+		}
 	}
-	return settled, nil
 }
 
 // find returns the column with a header, a letter or a number.
@@ -235,11 +213,6 @@ func (l *layout) find(name string) (int, error) {
 	return 0, fmt.Errorf("there is no such column; give a header, or a letter from A to %s", columnLetter(len(l.columns)-1))
 }
 
-// isCounter reports whether a header is that of row numbers or similar, which are never accounts.
-func (h heading) isCounter() bool {
-	return h.text == "#" || h.has(numberWord|idWord) && !h.has(accountWord) && (!h.has(unknownWord) || h.has(payeeParty))
-}
-
 // namesColumns reports whether cells are a header that names the required columns by itself.
 func (t *table) namesColumns(cells []cell) bool {
 	if filled(cells) < 2 || len(cells) > maxColumns || slices.ContainsFunc(cells, isValue) {
@@ -247,12 +220,13 @@ func (t *table) namesColumns(cells []cell) bool {
 	}
 	var found [roleCount]bool
 	for _, c := range cells {
-		if r, rank := t.kind.classify(t.options.readHeading(c.text), ""); rank > 0 {
-			found[r] = true
-		}
+		found[t.roleOf(c)] = true
 	}
 	return (found[roleFrom] || t.options.From != "") && found[roleTo] && found[roleAmount] || found[roleName] && found[roleBalance]
 }
+
+// roleOf returns the role that a cell would give its column as a header.
+func (t *table) roleOf(c cell) role { return t.kind.roleOf(t.options.readHeading(c.text)) }
 
 // isValue reports whether a cell is clearly data: a number, or an account name such as anna:eur.
 func isValue(c cell) bool {
@@ -278,13 +252,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 		r := role(slices.Index(roleKeys[:], cmp.Or(map[string]string{"payer": "from", "payee": "to"}[key], key)))
 		switch name = strings.TrimSpace(name); {
 		case !ok || r != roleNone && !slices.Contains(k.roles, r) || unit != "" && !r.isMoney():
-			var keys []string
-			for _, r := range k.roles {
-				keys = append(keys, roleKeys[r])
-			}
-			return nil, fmt.Errorf("invalid --columns entry %s: must be KEY=COLUMN, where KEY is %s or ignore", quote(entry), strings.Join(keys, ", "))
-		case r != roleNone && slices.ContainsFunc(choices, func(c choice) bool { return c.role == r }):
-			return nil, fmt.Errorf("--columns gives %s more than once", key)
+			return nil, fmt.Errorf("invalid --columns entry %s: must be KEY=COLUMN, where KEY is %s or ignore", quote(entry), strings.Join(k.keys(), ", "))
 		case name == "" && (r.isAccount() || r == roleAmount || unit != ""):
 			return nil, fmt.Errorf("--columns %s= needs a column", key)
 		}
@@ -298,10 +266,6 @@ func (l *layout) describe(k *kind, s *Summary) {
 	for _, r := range slices.Concat(k.roles, settingRoles, []role{roleRetryID}) {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
-			continue
-		}
-		if r == roleCreditLine && l.otherLimit {
-			s.Ignored = append(s.Ignored, Column{Letter: columnLetter(i), Header: l.columns[i].text})
 			continue
 		}
 		c := Column{Role: r.String(), Letter: columnLetter(i), Header: l.columns[i].text}
