@@ -34,7 +34,7 @@ type Chain struct {
 	Sent *client.Result
 	// Refusal is the result of the attempt before it, or nil if none is recorded.
 	Refusal *client.Result
-	// Blank says that First is used up, but that the bank has not stored which transfer it refused.
+	// Blank says that some attempt is used up, but that the bank has not stored which transfer it refused.
 	Blank bool
 }
 
@@ -79,9 +79,7 @@ func (c *Chain) advance(k *client.Known, atLeast int) bool {
 	switch {
 	case result.Outcome == client.Aborted:
 		c.Refusal = result
-		if c.Number == 0 {
-			c.Blank = k.Other == nil || k.Other.Transfer.From == 0
-		}
+		c.Blank = c.Blank || k.Other == nil || k.Other.Transfer.From == 0
 	case result.Outcome != client.Committed && c.Number < atLeast:
 		c.Refusal = nil
 	default:
@@ -105,4 +103,30 @@ func (f Files) UseUpEarlier(ctx context.Context, a Attempt) (client.Result, erro
 		}
 	}
 	return client.Result{}, nil
+}
+
+// MarkTaken records that a chain is retried from its original file, which may pay another line under it
+// than the one that was refused. A rejected file of an earlier release must then leave it alone.
+func (f Files) MarkTaken(ctx context.Context, first client.ID) error {
+	_, err := f.transfers().Cancel(ctx, takenMarker(first))
+	return err
+}
+
+// Taken reports for each of some chains whether MarkTaken was called.
+func (f Files) Taken(ctx context.Context, firsts []client.ID) ([]bool, error) {
+	markers := make([]client.ID, len(firsts))
+	for i, first := range firsts {
+		markers[i] = takenMarker(first)
+	}
+	known, err := f.transfers().Probe(ctx, markers...)
+	taken := make([]bool, len(known))
+	for i := range known {
+		taken[i] = IsUsed(known[i])
+	}
+	return taken, err
+}
+
+func takenMarker(first client.ID) client.ID {
+	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank file-transfer taken\x00%s", first))
+	return client.ID(sum[:16])
 }

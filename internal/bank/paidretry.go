@@ -9,12 +9,12 @@ import (
 )
 
 // A refusal advises another attempt under a new id. That would pay twice if the id was a line of a
-// file, and a rejected file has paid the line since. This file replaces the advice in that case.
+// file, and a retry has paid the line since. This file replaces the advice in that case.
 
 // paidRetryTimeout bounds the look-up, which needs every cluster and delays an answer that is known.
 const paidRetryTimeout = 500 * time.Millisecond
 
-// RetriedError is the refusal of an id whose line a rejected file has paid.
+// RetriedError is the refusal of an id whose line a retry has paid.
 type RetriedError struct {
 	Err   error // the refusal
 	Retry client.ID
@@ -22,7 +22,7 @@ type RetriedError struct {
 
 // Error names the retry, in place of the refusal's own message.
 func (e *RetriedError) Error() string {
-	return fmt.Sprintf("this id was refused, but a rejected file has since paid its line as transfer %s; do not pay it again", e.Retry)
+	return fmt.Sprintf("this id was refused, but a retry has since paid its line as transfer %s; do not pay it again", e.Retry)
 }
 
 // Unwrap returns the refusal.

@@ -24,11 +24,11 @@ var needs = []struct {
 		Accounts.Get Accounts.GetOrSettled Accounts.Settings Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.ByName Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
-		Files.FindEach Files.Solvent Files.Capped Files.Started Files.Length Files.UndoneAt Files.HasRetryIDs Files.Follow Files.PaidRetries Files.RetryClaim Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Files.FirstReversed Files.AwaitPosted Transfers.Note Files.Markers.Find Files.BatchesOfName.Find Files.BatchesOfPayments.Find Import.Sent Import.Check Import.CheckZeros Import.CheckStates Import.Unopened`},
+		Files.FindEach Files.Solvent Files.Capped Files.Started Files.Length Files.UndoneAt Files.HasRetryIDs Files.Follow Files.PaidRetries Files.Taken Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Files.FirstReversed Files.AwaitPosted Transfers.Note Files.Markers.Find Files.BatchesOfName.Find Files.BatchesOfPayments.Find Import.Sent Import.Check Import.CheckZeros Import.CheckStates Import.Unopened`},
 	{rightRefund, false, "Refund"},
 	{rightRefund, true, "Files.Reverse Files.MarkUndone Files.MayReverse"},
 	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold AdjustHold CancelHold"},
-	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MarkLength Files.MaySend Files.Markers.MarkNamed Files.Markers.MarkPaid Files.BatchesOfName.Add Files.BatchesOfPayments.Add Files.UseUpEarlier"},
+	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MarkLength Files.MaySend Files.Markers.MarkNamed Files.Markers.MarkPaid Files.BatchesOfName.Add Files.BatchesOfPayments.Add Files.UseUpEarlier Files.MarkTaken"},
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
 		Books.OpenAccountWith Books.ChangeAccount Books.SetTimeZone Books.Close`},

@@ -51,21 +51,20 @@ func writeLines(t *testing.T, header string, lines int, line func(n int) string)
 // tooLarge is a payment within C1 of more than its payer has.
 func tooLarge(n int) string { return fmt.Sprintf("%d,1000,999", 1+n%999) }
 
-func TestLargeRejectedFileIsPaid(t *testing.T) {
+func TestManyRefusedLinesAreRetried(t *testing.T) {
 	// At the higher concurrency, the last lines wait for the quota for longer than a deadline.
 	for _, concurrency := range []string{"256", "4096"} {
 		t.Run("concurrency "+concurrency, func(t *testing.T) {
 			withBank(t, 2, func(t *testing.T, b *bank) {
 				commands := b.commandLine()
 				original := writeLines(t, "from,to,amount", 2500, tooLarge)
-				rejected := filepath.Join(t.TempDir(), "rejected.csv")
-				requireRefusals(t, commands, "file-transfer", original, "--rejected", rejected)
-				text, err := os.ReadFile(rejected)
+				requireRefusals(t, commands, "file-transfer", original, "--batch", "may")
+				text, err := os.ReadFile(original)
 				require.NoError(t, err)
-				corrected := strings.ReplaceAll(string(text), ",1000,999,", ",1000,1,")
-				require.NoError(t, os.WriteFile(rejected, []byte(corrected), 0o600))
+				corrected := strings.ReplaceAll(string(text), ",1000,999", ",1000,1")
+				require.NoError(t, os.WriteFile(original, []byte(corrected), 0o600))
 
-				out := clitest.MustRun(t, commands, "file-transfer", rejected, "--concurrency", concurrency, "-o", "json")
+				out := clitest.MustRun(t, commands, "file-transfer", original, "--batch", "may", "--retry", "--concurrency", concurrency, "-o", "json")
 				require.Contains(t, out, `"committed":2500,`)
 			})
 		})

@@ -146,6 +146,7 @@ func problemOf(err error) *Problem {
 	}
 	if retried, ok := errors.AsType[*bank.RetriedError](err); ok {
 		p.Detail = retried.Error()
+		p.Retry = errcode.RetryNo
 	}
 	if p.Code == codeHoldAmbiguous || p.Code == codePaymentAmbiguous {
 		p.Detail += " with the query parameter from"

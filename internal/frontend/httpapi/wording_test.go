@@ -73,14 +73,14 @@ func TestRefusalNamesTheRetryThatHasPaid(t *testing.T) {
 	require.Zero(t, c.lookUps.Load())
 
 	for id, line := range map[string]string{"funds": parts("2", "1000"), "typo": parts("bne:eur", "1"), "itself": parts("1", "1")} {
-		// The line is refused, and its retry pays as that of a rejected file does.
+		// The line is refused, and its retry pays as that of --retry does.
 		put := func(line string) *Problem {
 			_, _, p := send(t, api, request("PUT", "/v1/transfers/"+id, "{"+line))
 			require.NotNil(t, p, id)
 			return p
 		}
 		before := put(line)
-		require.NotContains(t, before.Detail, "rejected file", id)
+		require.NotContains(t, before.Detail, "a retry has", id)
 		first, err := client.TransferID(id)
 		require.NoError(t, err)
 		retry := bank.Attempt{First: first, Number: 1}.ID()
@@ -89,12 +89,13 @@ func TestRefusalNamesTheRetryThatHasPaid(t *testing.T) {
 		_, err = c.Transfer(t.Context(), client.Transfer{ID: retry, From: 1, To: 2, Amount: client.Units(1)})
 		require.NoError(t, err, id)
 
-		// Only the words change.
+		// The code stays, but the caller must not try again.
 		after := put(line)
 		require.Contains(t, after.Detail, retry.String(), id)
 		require.NotContains(t, after.Detail, "new id", id)
 		require.Equal(t, before.Code, after.Code, id)
-		require.Equal(t, before.Retry, after.Retry, id)
+		require.Equal(t, "new_id", before.Retry, id)
+		require.Equal(t, "no", after.Retry, id)
 
 		// The corrected line and a batch get them too.
 		require.Contains(t, put(parts("2", "1")).Detail, retry.String(), id)

@@ -11,7 +11,7 @@ type FileReversal struct {
 	ToReverse       LineTotals `json:"to_reverse"`   // not tried, in a dry run or after an interruption
 	NotReversed     LineTotals `json:"not_reversed"` // paid or possibly paid, and listed with a reason
 	AlreadyReversed int        `json:"already_reversed"`
-	Refused         int        `json:"refused"` // by the bank when the file was run, and not paid under a retry_id
+	Refused         int        `json:"refused"` // by the bank when the file was run, and not paid by a retry
 	NotSent         int        `json:"not_sent"`
 
 	NotInFile int `json:"not_in_file,omitempty"` // the batch's payments beyond the end of the file

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -144,7 +143,7 @@ func TestTwoClientsRunTheSameFile(t *testing.T) {
 }
 
 // TestFileAgain repeats a payroll as people do: with a comment on top, a heading and a new line. Nothing is paid twice, and a
-// changed line is told. What was refused runs later as a file of its own.
+// changed line is told. What was refused is retried later.
 func TestFileAgain(t *testing.T) {
 	b := newBank(t)
 	run := func(code int, text, flags string, says ...string) {
@@ -156,10 +155,10 @@ func TestFileAgain(t *testing.T) {
 	run(0, "payer,payee,amount\r\n# May\r\n"+may, "--batch may", "0 new, 2 already done")
 	run(0, may+"5,6,1\n", "--batch may", "1 new, 2 already done")
 	run(2, "2001,2002,4\n2003,4,2\n5,6,1\n", "--batch may", ":1: was 2001 -> 2002: 3, committed on ", "nothing was sent")
-	rejected := filepath.Join(b.Dir, "rejected.txt")
-	run(3, "1,2,3\n11,12,15 # rent\n", "--batch june --rejected "+rejected, ":2: 11 -> 12: 15: account 11 has 10 available, 15 requested")
+	const june = "1,2,3\n11,12,15 # rent\n"
+	run(3, june, "--batch june", ":2: 11 -> 12: 15: account 11 has 10 available, 15 requested")
 	b.want(0, "transfer 14 11 8")
-	b.want(0, "file-transfer "+rejected+" --batch june-again", "1 line")
+	run(0, june, "--batch june --retry", "1 new, 1 already done")
 	b.want(0, "balance 12 -o json", `"balance":"25"`)
 	b.conserved()
 }

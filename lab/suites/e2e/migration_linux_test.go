@@ -47,7 +47,6 @@ var peakMemory = regexp.MustCompile(`VmHWM:\s*(\d+)`)
 func (m *migration) measure(command string, flags ...string) (took time.Duration, peakKiB int) {
 	line := regexp.MustCompile(command + ` .*`).FindString(m.script)
 	require.NotEmpty(m.t, line, "the guide's script has no %s", command)
-	line, _, _ = strings.Cut(line, " --rejected ") // that file's name needs a shell
 	cmd := exec.Command(binary, slices.Concat(strings.Fields(line), flags, []string{"--config", m.config})...)
 	cmd.Dir = m.dir
 	p, err := process.StartCommand(cmd, filepath.Join(m.dir, "log"))

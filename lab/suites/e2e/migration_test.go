@@ -158,7 +158,7 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 
 var (
 	guideFile   = regexp.MustCompile("(?s)\n`(\\w+\\.csv)` has .*?```csv\n(.*?)```")
-	retryAdvice = regexp.MustCompile(`To pay the refused lines, run: (.*?)\\n`) // in a JSON string
+	retryAdvice = regexp.MustCompile(`To pay the refused lines, [^:]* run: (.*? --retry)`) // in a JSON string
 	guideScript = regexp.MustCompile("(?s)```bash\n(.*?)```")
 )
 

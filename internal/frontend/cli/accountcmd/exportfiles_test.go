@@ -117,10 +117,9 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 	rejected := filepath.Join(dir, "rejected.xlsx")
 	payments := clitest.NewFile(t, "pay.csv", "from,to,amount,reference,id\nann:eur,bob:eur,1.00,paid,a\nann:eur,bob:eur,1234.50,\"-5, or \"\"more\"\"\",007\n")
 	clitest.MustRun(t, c, "file-transfer", payments, "--rejected", rejected, "--fail-on-abort=false")
-	sheetOf(t, contentOf(t, rejected))
-	const want = "\tann:eur\tbob:eur\t1234.50\tEUR\t-5,_or_\"more\"\t-\t007\t"
-	if out := clitest.MustRun(t, c, "file-transfer", rejected, "--dry-run", "-o", "plain"); strings.Count(out, "\n") != 2 || !strings.Contains(out, want) {
-		t.Errorf("the refused line reads back as:\n%s\nwant one row with %q", out, want)
+	const want = `ann:eur|bob:eur|1234.50|EUR|-5, or "more"||007|insufficient_funds`
+	if rows := sheetOf(t, contentOf(t, rejected)); len(rows) != 2 || !strings.Contains(strings.Join(rows[1], "|"), want) {
+		t.Errorf("the report has %q; want one row with %q", rows, want)
 	}
 
 	for _, line := range []string{"audit --accounts X.xls", "audit --at 2026-01-01 --accounts X.json", "file-transfer " + payments + " --batch b --rejected X.ods"} {

@@ -71,8 +71,7 @@ const (
 func TestCorrectedCopyWithIDsIsRefused(t *testing.T) {
 	for name, follow := range map[string]func(d desk, refusal string){
 		"continue the first batch": func(d desk, _ string) {
-			out := d.pay("payout-v2.csv", mayPayout, "--batch payout.csv --rejected rest.csv", exit.Refused)
-			d.Want(exit.OK, d.advised(out, ""))
+			d.pay("payout-v2.csv", mayPayout, "--batch payout.csv --retry", exit.OK)
 			d.wantPaid(10, 20)
 		},
 		"delete the listed lines": func(d desk, _ string) {
@@ -119,15 +118,14 @@ func TestRowNumbersArePaidEveryWeekWithAgain(t *testing.T) {
 	const rows = "id,to,amount\n1,ana:eur,10\n2,gus:eur,5\n"
 	d := newDesk(t)
 	for week := range 3 {
-		d.pay("wages.csv", rows, fmt.Sprintf("--batch week%d --again --rejected rest%[1]d.csv", week), exit.Refused)
+		d.pay("wages.csv", rows, fmt.Sprintf("--batch week%d --again", week), exit.Refused)
 	}
 	d.wantPaid(30, 0)
 
 	// Each week has a refusal of its own, and can be undone by itself.
 	d.Open("gus:eur")
-	d.Want(exit.OK, "file-transfer rest0.csv")
-	_, out := clitest.RunLine(t, d.Bank, "file-transfer rest1.csv")
-	d.Want(exit.OK, d.advised(out, "for another period"))
+	d.pay("wages.csv", rows, "--batch week2 --retry", exit.OK)
+	d.Want(exit.OK, d.advised(d.pay("wages.csv", rows, "--batch week1 --retry", exit.Usage), "still due"))
 	d.Has(map[string]string{"gus:eur": "1000"})
 	d.Want(exit.OK, "reverse --file wages.csv --from shop:eur --batch week1", "reversed: 15.00 EUR")
 }
@@ -187,13 +185,12 @@ func TestPayoutIDIdentifiesTheLines(t *testing.T) {
 	d.wantPaid(10, 20)
 }
 
-func TestRepeatedRunWithRefusalsFirstOffersARejectedFile(t *testing.T) {
+func TestRepeatedRunWithRefusalsFirstOffersARetry(t *testing.T) {
 	d := newDesk(t)
 	d.pay("pay.csv", typoPayroll, "", exit.Refused)
 	d.Open("bne:eur")
 
 	out := d.pay("pay.csv", typoPayroll, "", exit.Usage)
-	_, out = clitest.RunLine(t, d.Bank, strings.Replace(d.advised(out, ""), "FILE", "rest.csv", 1))
 	d.Want(exit.OK, d.advised(out, ""))
 
 	d.Has(map[string]string{"ana:eur": "1000", "bne:eur": "2000"})
@@ -341,7 +338,7 @@ func TestRefusedLinesFailTheCommand(t *testing.T) {
 	d := newDesk(t)
 	d.pay("a.csv", broke, "--batch a", exit.Refused)
 	d.pay("a.csv", broke, "--batch a", exit.Refused)
-	require.Contains(t, d.pay("a.csv", broke, "--batch a --fail-on-abort=false", exit.OK), "--fail-on-abort=false --rejected")
+	require.Contains(t, d.pay("a.csv", broke, "--batch a --fail-on-abort=false", exit.OK), "--fail-on-abort=false --retry")
 }
 
 func TestFileWithoutEvenAHeaderIsRefused(t *testing.T) {
@@ -369,7 +366,7 @@ func TestNextMonthUnderTheSameBatchIsRefused(t *testing.T) {
 
 func TestPaidRejectedFileIsNotBlamedOnAnUnusedBatch(t *testing.T) {
 	d := newDesk(t)
-	d.pay("pay.csv", typoPayroll, "--batch may --rejected rest.csv", exit.Refused)
+	d.save("rest.csv", d.office.reject(fromShop+inMay, "pay.csv", typoPayroll))
 	d.Open("bne:eur")
 	d.Want(exit.OK, "file-transfer rest.csv")
 
@@ -382,14 +379,13 @@ func TestUndoneBatchAndItsRejectedFileAreRefused(t *testing.T) {
 	for name, c := range map[string]struct{ typo, fixed string }{"positions": {typoPayroll, payroll}, "ids": {mayPayoutTypo, mayPayout}} {
 		t.Run(name, func(t *testing.T) {
 			d := newDesk(t)
-			d.pay("pay.csv", c.typo, "--batch may --rejected rest.csv", exit.Refused)
+			rest := d.office.reject(fromShop+inMay, "pay.csv", c.typo)
+			d.save("pay.csv", c.typo)
 			d.Want(exit.OK, "reverse --file pay.csv --from shop:eur --batch may")
 			d.Open("bne:eur")
 
 			// The rejected file is recognized by its retry ids, also without its comments.
-			rest, err := os.ReadFile("rest.csv")
-			require.NoError(t, err)
-			d.save("rest.csv", comments.ReplaceAllString(string(rest), ""))
+			d.save("rest.csv", comments.ReplaceAllString(rest, ""))
 			code, out := clitest.RunLine(t, d.Bank, "file-transfer rest.csv")
 			require.Equal(t, exit.Usage, code, out)
 			d.Has(map[string]string{"bne:eur": "0"})
@@ -407,7 +403,8 @@ func TestUndoneBatchAndItsRejectedFileAreRefused(t *testing.T) {
 func TestUndoneBatchStopsARejectedFileWithoutRetryIDs(t *testing.T) {
 	d := newDesk(t)
 	d.Bank = &faultyBank{Backend: d.Bank, skipped: hashedID("raftbank file-transfer numbering\x00may\x00retry")}
-	d.pay("pay.csv", typoPayroll, "--batch may --rejected rest.csv", exit.Refused)
+	d.pay("pay.csv", typoPayroll, inMay, exit.Refused)
+	d.save("rest.csv", olderComment+"shop:eur,bne:eur,20.00\n")
 	d.Want(exit.OK, "reverse --file pay.csv --from shop:eur --batch may")
 	d.Open("bne:eur")
 

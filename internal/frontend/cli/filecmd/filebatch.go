@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
@@ -38,15 +37,16 @@ func (r *fileRun) resumeCommand() string { return r.Command(r.v.Batch) }
 
 // Command returns the command that runs the same file under a batch's name.
 func (r *fileRun) Command(batch string) string {
-	return r.app.Command("file-transfer %s", r.words(batch))
+	return r.app.Command("file-transfer %s%s", r.words(batch), r.retryFlag(batch))
 }
 
 // AgainCommand returns the command that pays the same file with --again. batch may be empty.
 func (r *fileRun) AgainCommand(batch string) string {
+	retry := r.retryFlag(batch)
 	if batch != "" {
 		batch = " --batch " + cmdline.Word(batch)
 	}
-	return r.app.Command("file-transfer %s%s --again%s", cmdline.Word(r.args.File), batch, r.flags())
+	return r.app.Command("file-transfer %s%s --again%s%s", cmdline.Word(r.args.File), batch, r.flags(), retry)
 }
 
 // ReverseCommand returns the command that reverses one payment.
@@ -71,38 +71,29 @@ func (r *fileRun) flags() string {
 	if r.args.Unordered {
 		line += " --unordered"
 	}
-	return line + r.outcomeFlags(r.args.Rejected)
+	line += r.args.HoldBack.words("--hold-back") + r.args.FailOnAbort.words("--fail-on-abort")
+	if r.args.Rejected != "" {
+		line += " --rejected " + cmdline.Word(r.args.Rejected)
+	}
+	return line
 }
 
-// RejectedCommand returns the command that pays the file of refused lines.
-func (r *fileRun) RejectedCommand() string {
-	name := r.args.Rejected
-	extension := filepath.Ext(name)
-	next := filepath.Join(filepath.Dir(name), payrun.NextAttempt(strings.TrimSuffix(filepath.Base(name), extension))+extension)
-	flags := r.args.safeguards() + r.outcomeFlags(next)
-	if r.result.TimedOut > 0 && !r.args.HoldBack.given { // the refused lines may all have one date
-		flags += " --hold-back"
+// retryFlag returns --retry if a run under a batch's name continues this retry.
+func (r *fileRun) retryFlag(batch string) string {
+	if r.args.Retry && batch == r.v.Batch {
+		return " --retry"
 	}
-	if r.file.BooksToday { // the file has raftbank's own columns, so no other choice applies to it
-		flags = " --columns effective_date=" + flags
-	}
-	return r.app.Command("file-transfer %s --batch %s%s", cmdline.Word(name), cmdline.Word(payrun.NextAttempt(r.v.Batch)), flags)
+	return ""
 }
 
-// outcomeFlags returns the flags with which another run pays and treats refused lines as this one does.
-// It gives --rejected a name that does not exist yet, unless rejected is empty.
-func (r *fileRun) outcomeFlags(rejected string) (line string) {
-	line = r.args.HoldBack.words("--hold-back") + r.args.FailOnAbort.words("--fail-on-abort")
-	if rejected == "" {
-		return line
+// RetryCommand returns the command that pays the refused lines of the same file and batch.
+func (r *fileRun) RetryCommand(passTimeouts bool) string {
+	retry := *r
+	retry.args.Retry = true
+	if passTimeouts {
+		retry.args.HoldBack = choice{given: true}
 	}
-	name, extension := rejected, filepath.Ext(rejected)
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(name); err != nil {
-			return line + " --rejected " + cmdline.Word(name)
-		}
-		name = fmt.Sprintf("%s_%d%s", strings.TrimSuffix(rejected, extension), n, extension)
-	}
+	return retry.resumeCommand()
 }
 
 // ownName returns the default batch name of a file: its base name, after following symbolic links.

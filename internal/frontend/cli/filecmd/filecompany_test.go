@@ -2,7 +2,6 @@ package filecmd_test
 
 import (
 	"context"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -60,12 +59,6 @@ func TestFileLinesBetweenCompanyAccounts(t *testing.T) {
 	run("file-transfer FILE --batch a", strings.Replace(paid, "CHF", "USD", 1), 2, "100.00 CHF, committed")
 	run("balance @fees -o table", "", 0, "100.00")
 	run("reverse --file FILE --batch a -o table", paid, 0, "reversed: 100.00 CHF")
-
-	rest := filepath.Join(t.TempDir(), "rest.csv")
-	run("books zone UTC", "", 0, "")
-	run("books close 2020-01-31", "", 0, "")
-	run("file-transfer FILE --batch b --fail-on-abort --rejected "+rest, "from,to,Amount (CHF),effective_date\n@world,@fees,1.50,2020-01-15\n", 3, "")
-	run("file-transfer "+rest+" --dry-run -o table --columns effective_date=", "", 0, "total: 1.50 CHF")
 }
 
 func TestCompanyAccountsNeedACurrency(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/fixtures/clitest"
 )
 
 const (
@@ -75,8 +74,7 @@ func TestFinishedBatchFirstOffersItsRefusedLines(t *testing.T) {
 	refusal := d.pay("pay.csv", decemberWages, "--batch dec --again", exit.Usage)
 
 	require.Contains(t, refusal, "pays 20.00 EUR a second time")
-	_, out := clitest.RunLine(t, d.Bank, strings.Replace(d.advised(refusal, ""), "FILE", "rest.csv", 1))
-	d.Want(exit.OK, d.advised(out, ""))
+	d.Want(exit.OK, d.advised(refusal, ""))
 	d.wantPaid(20, 21)
 }
 

@@ -45,22 +45,25 @@ func newLateBank(t *testing.T, history string) *lateBank {
 	b := &lateBank{Teller: clitest.Teller{T: t, Bank: clitest.ClientOf(t, served)}}
 	served.Intercept(func(m wire.Message) {
 		prepare, ok := m.(*wire.PrepareRequest)
-		if !ok || prepare.Shard != 2 {
+		if !ok {
 			return
 		}
 		for rest := prepare.Records; len(rest) > 0; {
 			var op ledger.Operation
 			op, rest = ledger.First(rest)
-			if _, late := b.late.LoadAndDelete(op[0].Debit()); late { // recovery reaches C2 before the payment does
+			if isPayers := (op[0].Debit() <= 1000) == (prepare.Shard == 1); isPayers {
+				continue
+			}
+			if _, late := b.late.LoadAndDelete(op[0].Debit()); late { // recovery reaches the payee's cluster before the payment does
 				items := []wire.Inquiry{{ID: op.ID(), Digest: op.Digest()}}
-				served.Handle(2, &wire.InquireRequest{Header: prepare.Header, Poison: true, Reason: ledger.ReasonTimedOut, Items: items})
+				served.Handle(shard.ServerID(prepare.Shard), &wire.InquireRequest{Header: prepare.Header, Poison: true, Reason: ledger.ReasonTimedOut, Items: items})
 			}
 		}
 	})
 	return b
 }
 
-// timeOut makes the next payment of an account of C1 to C2 time out.
+// timeOut makes the next payment of an account to another cluster time out.
 func (b *lateBank) timeOut(payer shard.Account) { b.late.Store(payer, true) }
 
 var advisedCommand = regexp.MustCompile(`run: raftbank (.*)`)
@@ -120,18 +123,13 @@ func TestHoldBackKeepsTheOrderThroughATimeout(t *testing.T) {
 			next := b.advice(c.command, "2 committed", counts)
 			require.Len(t, next, 1)
 
-			// So does a later run, which writes the line to a file.
-			next = b.advice(next[0], "0 committed", counts)
-			require.Len(t, next, 2)
+			// So does a later run.
+			b.advice(c.command+" --batch "+strings.Fields(next[0])[3], "0 committed", counts)
 			b.wantStatement("1002")
 
-			// The retry pays the line, and releases the others.
-			b.Want(exit.OK, next[0], "1 committed")
-			b.Want(exit.OK, next[1], "2 committed")
-
-			// Neither command pays anything twice.
-			b.Want(exit.OK, next[0], "nothing new")
-			b.Want(exit.OK, next[1], "nothing new: 5 committed and 0 refused")
+			// The retry pays the line and those that wait for it, and nothing twice.
+			b.Want(exit.OK, next[0], "3 committed")
+			b.Want(exit.OK, next[0], "nothing new: 5 committed and 0 refused")
 			b.wantWholeHistory()
 		})
 	}
@@ -140,13 +138,12 @@ func TestHoldBackKeepsTheOrderThroughATimeout(t *testing.T) {
 func TestHoldBackOutlastsARetryThatTimesOut(t *testing.T) {
 	b := newLateBank(t, outageHistory)
 	b.timeOut(1)
-	first := b.advice(holdingBack + " --rejected refused.csv")
+	first := b.advice(holdingBack)
 	b.timeOut(1)
-	b.advice(first[0], "1 transfer aborted, and every refusal is timed_out")
+	second := b.advice(first[0], "1 transfer aborted, and every refusal is timed_out; 2 later lines not sent")
 
-	second := b.advice(first[1], "2 later lines not sent")
-	b.Want(exit.OK, second[0], "1 committed")
-	b.Want(exit.OK, second[1], "2 committed")
+	b.advice(holdingBack, "2 later lines not sent")
+	b.Want(exit.OK, second[0], "3 committed")
 	b.wantWholeHistory()
 }
 
@@ -180,7 +177,7 @@ func TestHistoryWarnsThatRetriesAreOutOfOrder(t *testing.T) {
 	}{
 		"plain output":        {"", true},
 		"a table":             {" -o table", true},
-		"a rejected file":     {" --rejected refused.csv", true},
+		"a report":            {" --rejected refused.csv", true},
 		"no order to be kept": {" --unordered", false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -192,16 +189,29 @@ func TestHistoryWarnsThatRetriesAreOutOfOrder(t *testing.T) {
 	}
 }
 
-func TestRejectedFileOfAHistoryWarnsToo(t *testing.T) {
-	b := newLateBank(t, outageHistory+"4,5,11,2020-01-06,uncovered\n")
-	b.Want(exit.Refused, "file-transfer history.csv --batch history --rejected refused.csv")
-	rejected, err := os.ReadFile("refused.csv")
-	require.NoError(t, err)
-	require.Contains(t, string(rejected), outOfOrder)
-
-	// A user who does not mind the order can still pay it.
+func TestRetryOfAHistoryTakesOnlyTimeouts(t *testing.T) {
+	// The first window has one date, so it does not show that the file is a history.
+	oneDay := strings.Repeat("@world,7,1,2020-01-01,\n", payrun.WindowLines)
+	b := newLateBank(t, strings.Replace(outageHistory, "\n", "\n4,5,11,2020-01-01,uncovered\n"+oneDay, 1))
+	b.timeOut(1)
+	next := b.advice("file-transfer history.csv --batch history")
 	b.Want(exit.OK, "transfer 6 4 1")
-	b.Want(exit.OK, "file-transfer refused.csv --batch history-again", "1 committed")
+
+	next = b.advice(next[0], "3 committed", outOfOrder)
+	b.Has(map[string]string{"5": "10"})
+
+	// A user who does not mind the order can still pay the other line.
+	require.Contains(t, next[0], "--hold-back=false")
+	b.Want(exit.OK, next[0], "1 committed")
+}
+
+// The cluster of the payee keeps no content of a payment that has timed out before reaching it.
+func TestTimeoutIsRetriedWhicheverClusterStoresIt(t *testing.T) {
+	b := newLateBank(t, historyHeader+"1001,1,2,2020-01-01\n1,2,12,2020-01-02\n")
+	b.timeOut(1001)
+	next := b.advice(holdingBack, "every refusal is timed_out")
+
+	b.Want(exit.OK, next[0], "2 committed")
 }
 
 func TestRetryOfATimeoutIsNotOutOfOrder(t *testing.T) {
@@ -252,7 +262,7 @@ func TestHistoryGoesOnAfterALineWasPaidByHand(t *testing.T) {
 	b.wantWholeHistory()
 }
 
-func TestHoldBackOfABatchWithoutRetryIDs(t *testing.T) {
+func TestHoldBackOfABatchWithoutMarkers(t *testing.T) {
 	// A file of numbered accounts gets none if it first runs without flags.
 	const header, late = "from,to,amount,reference\n", "1,1001,2,late\n"
 	b := newLateBank(t, header+late)
@@ -260,10 +270,8 @@ func TestHoldBackOfABatchWithoutRetryIDs(t *testing.T) {
 	b.Want(exit.Refused, "file-transfer history.csv", "1 refused")
 
 	require.NoError(t, os.WriteFile("history.csv", []byte(header+late+"1001,1002,3,direct\n"), 0o600))
-	next := b.advice("file-transfer history.csv --batch history.csv --hold-back --rejected refused.csv", "no retry ids")
-	require.Len(t, next, 2)
-	b.Want(exit.OK, next[0], "1 committed")
-	b.Want(exit.Refused, next[1], "1 committed")
+	next := b.advice("file-transfer history.csv --batch history.csv --hold-back")
+	b.Want(exit.OK, next[0], "2 committed")
 	b.wantStatement("1001", "late", "direct")
 }
 

@@ -43,7 +43,6 @@ func bankOfAnnAndBob(t *testing.T) *clitest.Client {
 
 func TestFilesAreReadByTheirHeaders(t *testing.T) {
 	const german = "Empfänger;Auftraggeber;Betrag;Verwendungszweck;Datum;Abteilung\nbob:eur;ann:eur;12,50;Order 4711;31.01.2026;IT\n"
-	rest := clitest.NewFile(t, "rest.csv", "")
 	runFileSteps(t, bankOfAnnAndBob(t), []fileStep{
 		{"file-transfer FILE --dry-run -o table", german, 0, "total: 12.50 EUR in 1 transfer", "0"},
 		{"file-transfer FILE --dry-run -o json", german, 0, `"totals":[{"currency":"EUR","lines":1,"amount":"1250"}]`, "0"},
@@ -54,10 +53,10 @@ func TestFilesAreReadByTheirHeaders(t *testing.T) {
 		{"file-transfer FILE --batch b", "from;to;amount\nann:eur;bob:eur;1.000\n", 2, `pay.csv:2: column C ("amount"): invalid amount "1.000"`, "1300"},
 		{"file-transfer FILE --batch b -q -o json", "x,y,amt\nann:eur,bob:eur,1\n", 2, "from=x,to=y", "1300"},
 		{"file-transfer FILE --batch b --columns from=A,to=B", "x,y,amt\nann:eur,bob:eur,1\n", 0, "", "1400"},
-		{"file-transfer FILE --batch c --rejected " + rest, "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 3, "no account cy:eur", "1400"},
+		{"file-transfer FILE --batch c", "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 3, "no account cy:eur", "1400"},
 		{"account import FILE --dry-run", "cy:eur,EUR,5\n", 0, "total: 5.00 EUR in 1 account", "1400"},
 		{"account import FILE", "cy:eur,EUR,5\n", 0, "accounts deposits elapsed_ms 1 1", "1400"},
-		{"file-transfer " + rest, "", 0, "1 transfer", "1500"},
+		{"file-transfer FILE --batch c --retry", "to;amount_cents;from;note\nbob:eur;100;cy:eur;\"=a;b\"\n", 0, "1 transfer", "1500"},
 		{"history bob:eur -o json", "", 0, `"=a;b`, "1500"},
 	})
 }

@@ -1,6 +1,7 @@
 package filecmd_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"strings"
@@ -29,7 +30,7 @@ func (o *office) payTypo() string {
 func TestRejectedFileOfAnOlderClientIsRefused(t *testing.T) {
 	o := newOffice(t)
 	o.payTypo()
-	o.want(carefully+"--batch may-again", "old.csv", olderComment+"from,to,amount\nshop:eur,ben:eur,21\n", exit.Usage, "batch may gives its refused lines a retry_id")
+	o.want(carefully+"--batch may-again", "old.csv", olderComment+"from,to,amount\nshop:eur,ben:eur,21\n", exit.Usage, "batch may can retry its lines too")
 }
 
 func TestRejectedFileWithoutRetryIDsUnderAnotherBatch(t *testing.T) {
@@ -38,20 +39,20 @@ func TestRejectedFileWithoutRetryIDsUnderAnotherBatch(t *testing.T) {
 		"by id":       {"id,from,to,amount\n", "a,shop:eur,ana:eur,1\n", "b,shop:eur,ben:eur,2\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			const refusal = "batch may-again has paid"
+			const refusal = "only batch may-again knows"
 			o := newOffice(t)
 			top := olderComment + c.header
 
-			// Any batch will do until the printed one has paid Ana.
-			o.want(carefully+"--dry-run", "a.csv", top+c.ana+c.ben, exit.OK)
+			// Only the printed batch pays the file.
+			o.want(carefully, "a.csv", top+c.ana+c.ben, exit.Usage, refusal, "a.csv --batch may-again")
 			o.want(carefully+"--batch may-again", "b.csv", top+c.ana+strings.Replace(c.ben, "ben:", "bne:", 1), exit.Refused, "1 committed")
 
 			// Her line is recognized alone, and with another payee.
 			o.want(carefully, "c.csv", top+c.ana, exit.Usage, refusal)
 			o.want(carefully+"--batch other", "d.csv", top+strings.Replace(c.ana, "ana:", "ben:", 1)+c.ben, exit.Usage, refusal)
 
-			// The unpaid line alone is paid.
-			o.want(carefully, "e.csv", top+c.ben, exit.OK, "paid: 2.00 EUR")
+			// That batch retries its own refusals.
+			o.want(carefully+"--batch may-again --retry", "b.csv", top+c.ana+c.ben, exit.OK, "paid: 2.00 EUR")
 		})
 	}
 }
@@ -101,6 +102,8 @@ func TestRejectedIDNamesItsRetry(t *testing.T) {
 	require.NoError(t, err)
 	retry := bank.Attempt{First: first, Number: 1}.ID().String()
 
+	// Without a look-up, these cannot say that no file has paid the id.
+	unsure := map[string]int{"cancel G2": exit.Unknown, "get-transfer G2": exit.Unavailable}
 	for _, command := range []string{"resolve G2", "resolve G2 -o json", "resolve G2 -o table", "cancel G2", "get-transfer G2", "reverse G2",
 		"transfer shop:eur bne:eur 2 --id G2", "transfer shop:eur ben:eur 2 --id G2", "transfer shop:eur ben:eur 2 --id G2 -o table",
 		"transfer shop:eur ben:eur 2 --id G2 -o json", "transfer 1 2 2 --id " + first.String()} {
@@ -109,30 +112,15 @@ func TestRejectedIDNamesItsRetry(t *testing.T) {
 		require.NotContains(t, out, "new id", command)
 		require.NotContains(t, out, "new --id", command)
 
-		// A failed look-up only loses the note.
+		// A failed look-up loses the note.
 		without, out := clitest.RunLine(t, &faultyBank{Backend: o, down: true}, command)
+		code = cmp.Or(unsure[command], code)
 		require.Equal(t, code, without, command)
 		require.NotContains(t, out, retry, command)
 	}
 
 	// The retry counts as a payment with bank-wide ids, so next month's export gets no warning.
 	o.want(fromShop+"--fail-on-warning --global-ids --batch june", "pay.csv", "id,to,amount\nG3,ben:eur,2\n", exit.OK, "1 committed")
-}
-
-func TestRejectedZeroAmount(t *testing.T) {
-	const command, zero = fromShop + "--batch may", "to,amount\nana:eur,0\n"
-	o := newOffice(t)
-	o.reject(command, "pay.csv", zero)
-
-	// Corrected in the original file, the line is only a comment.
-	for _, format := range []string{"table", "csv"} {
-		rest := o.reject(command+" -o "+format, "pay.csv", "to,amount\nana:eur,5\n", "only as comments", "!then run")
-		require.Contains(t, rest, "was invalid")
-	}
-
-	// The unchanged file still offers it.
-	rest := o.reject(command, "pay.csv", zero, "then run", "!cancelled")
-	o.want(carefully, "rest.csv", strings.Replace(rest, "ana:eur,0", "ana:eur,5", 1), exit.OK, "paid: 5.00 EUR")
 }
 
 func TestRejectedFileWithAnAddedLine(t *testing.T) {

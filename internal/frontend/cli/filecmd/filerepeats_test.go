@@ -2,8 +2,6 @@ package filecmd_test
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -156,21 +154,6 @@ func TestSamePaymentsAreRefusedFor35Days(t *testing.T) {
 	o.want(fromShop+"--batch part", "start.csv", "to,amount\nana:eur,10\n", exit.OK, "!warning")
 	o.want(fromShop+"--batch part --again", "start.csv", payroll, exit.OK, "1 new, 1 already done")
 	o.want(fromShop, "start.csv", payroll, exit.Usage, repeatRefusal)
-}
-
-func TestRetryOfRefusedLines(t *testing.T) {
-	o := newOffice(t)
-	rest := filepath.Join(t.TempDir(), "rest.csv")
-	const file = "Payout ID,Name,Payee,Amount\nPO-12,\"Ek,=1+1 \"\"Nils\"\"\n#N/A in cents\",ben:eur,5.00\n"
-	o.want("file-transfer --from ana:eur --batch may --rejected "+rest, "pay.csv", file, exit.Refused, "1 refused")
-	raw, err := os.ReadFile(rest)
-	text := string(raw)
-	if want := " [Name: Ek,'=1+1 'Nils' #N/A in cents]\nana:eur,ben:eur,5.00,"; err != nil || !strings.Contains(text, want) {
-		t.Errorf("%v: want %q in\n%s", err, want, text)
-	}
-	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
-	o.want("file-transfer --strict --batch may-again", "rest.csv", text, exit.OK, "paid: 5.00 EUR", "!warning")
-	o.want("file-transfer", "rest.csv", text, exit.OK, "nothing new")
 }
 
 func TestRunThatCannotBeRecordedSendsNothing(t *testing.T) {

@@ -2,27 +2,51 @@ package filecmd_test
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/files/payfile"
+	"raftbank/lab/fixtures/clitest"
 )
 
-// reject runs a file of which some lines are refused, and returns the text of its rejected file.
+// reject runs a file of which some lines are refused, and returns the rejected file that 0.11.0 would
+// have written. Without ids, the file must have no other line than a header above its transfers.
 func (o *office) reject(command, name, text string, phrases ...string) string {
 	o.t.Helper()
-	path := filepath.Join(o.t.TempDir(), "rest.csv")
+	path := filepath.Join(o.t.TempDir(), "report.csv")
 	o.want(command+" --rejected '"+path+"'", name, text, exit.Refused, phrases...)
-	rest, err := os.ReadFile(path)
+	report, err := os.ReadFile(path)
 	require.NoError(o.t, err)
-	return string(rest)
+	rows := clitest.CSVOf(o.t, string(report))[1:]
+	batch := bank.NewFileBatch(rows[0][1])
+	column, _, err := bank.New(o, nil).Files(app.Operator).Started(o.t.Context(), batch)
+	require.NoError(o.t, err)
+
+	var rest strings.Builder
+	fmt.Fprintf(&rest, "# %d transfers from %s, refused in batch %s.\n%s\n", len(rows), name, batch.Name, payfile.RetryNotice)
+	rest.WriteString("from,to,amount,currency,reference,date,id,retry_id\n")
+	for _, row := range rows {
+		place, err := strconv.Atoi(row[0])
+		require.NoError(o.t, err)
+		if strings.Contains(text, "amount") {
+			place--
+		}
+		global, _ := client.TransferID(row[9]) // it is used only if it is valid
+		first := map[bank.IDColumn]client.ID{"": batch.ID(place), bank.BatchIDs: batch.KeyID(row[9]), bank.FileIDs: bank.FileID(row[9]), bank.GlobalIDs: global}
+		retry := payfile.RetryID{First: first[column], Attempt: 1}
+		fmt.Fprintf(&rest, "\n# line %s: %s\n%s,,%s,%s\n", row[0], row[10], strings.Join(row[3:6], ","), strings.Join(row[7:10], ","), retry)
+	}
+	return rest.String()
 }
 
 const (
@@ -33,40 +57,16 @@ const (
 func TestRefusedRetryIsFinalWithinItsBatch(t *testing.T) {
 	o := newOffice(t)
 	rest := o.reject("file-transfer --batch may", "pay.csv", "ana:eur,ben:eur,5 # rent\n")
-	require.Contains(t, rest, "# rent")
-	next := o.reject(carefully+"--batch again", "rest.csv", rest, "1 refused")
+	o.want(carefully+"--batch again", "rest.csv", rest, exit.Refused, "1 refused", "--batch again --strict --fail-on-warning --retry")
 
 	// Ana gets money, but continuing the batch pays nothing. Another batch would pay the line.
 	o.want(fromShop, "funds.csv", "ana:eur,50\n", exit.OK)
 	o.want(carefully+"--batch again", "rest.csv", rest, exit.Refused, "nothing new: 0 committed and 1 refused")
 	o.want(carefully+"--batch other --dry-run", "rest.csv", rest, exit.OK, "total: 5.00 EUR")
 
-	// The next generation pays even under the same batch, and the older one then knows that.
-	o.want(carefully+"--batch again", "next.csv", next, exit.OK, "paid: 5.00 EUR")
+	// The printed command pays it, and every other batch then knows that.
+	o.want(carefully+"--batch again --retry", "rest.csv", rest, exit.OK, "paid: 5.00 EUR")
 	o.want(carefully+"--batch new", "rest.csv", rest, exit.OK, "nothing new: 1 committed")
-}
-
-func TestRetryUsesUpTheRefusedIDOnEveryCluster(t *testing.T) {
-	o := newOffice(t)
-	rest := o.reject("file-transfer --global-ids --batch may", "pay.csv", "id,from,to,amount\nINV-1,1,2,99\n")
-	rest = strings.Replace(rest, "\n1,2,99", "\n1001,1002,3", 1)
-
-	// The retry is not sent while the refused id could still pay.
-	id, err := client.TransferID("INV-1")
-	require.NoError(t, err)
-	o.broken, o.brokenID = errors.New("C3 did not answer"), id
-	o.want("file-transfer --batch again", "rest.csv", rest, exit.Unavailable, "0 committed, 1 not applied")
-	o.broken = nil
-	o.want("file-transfer --batch again", "rest.csv", rest, exit.OK, "1 committed")
-
-	// Another correction arrives late under the refused id, on a cluster that took part in neither.
-	amount, err := client.ParseAmount("3")
-	require.NoError(t, err)
-	result, _ := o.Transfer(t.Context(), client.Transfer{ID: id, From: 2001, To: 2002, Amount: amount})
-	require.Equal(t, client.Aborted, result.Outcome)
-
-	// A later export counts the refused line as paid.
-	o.want(carefully+"--global-ids --batch june", "june.csv", "id,from,to,amount\nINV-1,1,2,99\n", exit.OK, "nothing new: 1 committed", "1001 -> 1002")
 }
 
 func TestReversalFindsRetries(t *testing.T) {
@@ -87,26 +87,45 @@ func TestReversalFindsRetries(t *testing.T) {
 	o.want(carefully+"--batch new --again", "rest.csv", rest, exit.Usage, "was refunded")
 }
 
-func TestMovedRefusalsAreNoticed(t *testing.T) {
-	const (
-		command = fromShop + "--batch may -o json"
-		header  = "to,amount\n"
-		left    = "left:eur,1\n"
-		gus     = "gus:eur,2\n"
-	)
-	o := newOffice(t)
-	rest := o.reject(command, "pay.csv", header+left+gus)
+func TestRejectedFileAndRetryPayALineOnce(t *testing.T) {
+	const header, gus, zoe = "to,amount\n", "gus:eur,2\n", "zoe:eur,3\n"
 
-	// An unchanged file runs, but one with a deleted or an inserted line does not.
-	o.want(command, "pay.csv", header+left+gus, exit.Refused)
-	o.want(command, "pay.csv", header+gus, exit.Usage, "may have moved up")
-	o.want(command, "pay.csv", header+"new:eur,3\n"+left+gus, exit.Usage, "If lines were inserted above it")
+	t.Run("the rejected file comes first", func(t *testing.T) {
+		d := newDesk(t)
+		rest := d.office.reject(fromShop+inMay, "pay.csv", typoPayroll)
+		d.office.want("file-transfer", "rest.csv", strings.ReplaceAll(rest, "bne:", "ben:"), exit.OK)
 
-	// Swapping the lines gives Gus a second retry id. That is noticed once the first has paid.
-	swapped := o.reject(command, "pay.csv", header+gus+left)
-	o.want("account import", "gus.csv", "name,currency,balance\ngus:eur,EUR,0\n", exit.OK)
-	o.want(carefully, "rest.csv", rest, exit.Refused, "paid: 2.00 EUR")
-	o.want(carefully+"-o json", "swapped.csv", swapped, exit.Usage, "may be that same payment")
+		// The original is finished as it is. A retry needs the line as it was paid.
+		d.pay("pay.csv", typoPayroll, inMay, exit.OK)
+		d.pay("pay.csv", typoPayroll, retryMay, exit.Usage)
+		require.Contains(t, d.pay("pay.csv", payroll, retryMay, exit.OK), "nothing new")
+		d.wantPaid(10, 20)
+	})
+
+	for name, retried := range map[string]string{"swapped": zoe + gus, "deleted": zoe, "inserted": "new:eur,1\n" + gus + zoe} {
+		t.Run(name, func(t *testing.T) {
+			d := newDesk(t)
+			rest := d.office.reject(fromShop+inMay, "pay.csv", header+gus+zoe)
+
+			// The retry pays Zoe under another chain than the rejected file would.
+			d.Open("zoe:eur")
+			d.pay("pay.csv", header+retried, retryMay+" --fail-on-abort=false", exit.OK)
+			for _, flags := range []string{"", "--batch other --again"} {
+				d.office.want("file-transfer "+flags, "rest.csv", rest, exit.Usage, "can no longer be paid from a rejected file")
+			}
+			d.Has(map[string]string{"zoe:eur": "300"})
+		})
+	}
+}
+
+func TestLineThatAnEarlierReleaseCancelledIsLeftToItsRejectedFile(t *testing.T) {
+	d := newDesk(t)
+	d.cancelLine(typoPayroll, 1)
+	rest := d.office.reject(fromShop+inMay, "pay.csv", typoPayroll)
+
+	require.Contains(t, d.pay("pay.csv", payroll, retryMay, exit.Refused), "to a rejected file, pay it from there")
+	d.office.want("file-transfer", "rest.csv", strings.ReplaceAll(rest, "bne:", "ben:"), exit.OK, "paid: 10.00 EUR")
+	d.wantPaid(10, 20)
 }
 
 func TestRunThatStoppedBelowARefusalContinuesWithoutAWarning(t *testing.T) {
@@ -146,6 +165,5 @@ func TestAddingOrDroppingGlobalIDsPaysNothingTwice(t *testing.T) {
 func TestUncheckedRunSaysWhatItCannotDo(t *testing.T) {
 	o := newOffice(t)
 	o.Backend = &faultyBank{Backend: o.Backend, down: true}
-	rest := o.reject(fromShop+"--batch may --unchanged", "pay.csv", typoPayroll, "This run cannot be recorded", "1 line only as comments")
-	require.Contains(t, rest, "\n# shop:eur,bne:eur")
+	o.want(fromShop+"--batch may --unchanged", "pay.csv", typoPayroll, exit.Refused, "This run cannot be recorded", "wait until every cluster answers", "!--retry")
 }

@@ -33,9 +33,9 @@ func TestRetriedLineDoesNotStandForOtherContent(t *testing.T) {
 	o.want(command, "pay.csv", idHeader+"1,ana:eur,ben:eur,11.00,Oct.\n", exit.OK, "nothing new: 1 committed")
 	o.want(command, "pay.csv", idHeader+"1,ana:eur,ben:eur,11.00,October\n", exit.OK, "nothing new: 1 committed")
 
-	// Any other line does not, and cannot be corrected in a rejected file either.
+	// Any other line does not, and cannot be retried either.
 	november := idHeader + "1,ana:eur,ben:eur,13.00,November\n"
-	o.want(command, "pay.csv", november, exit.Usage, "differs from what batch coaches sent", "a retry paid", "11.00 EUR", "!--rejected")
+	o.want(command, "pay.csv", november, exit.Usage, "differs from what batch coaches sent", "as a retry", "11.00 EUR", "!--retry")
 	o.want(command, "pay.csv", idHeader+"1,ana:eur,nobody:eur,10.00,October\n", exit.Usage, "differs from what batch coaches sent")
 	o.want(command+" -o json", "pay.csv", idHeader+"1,ana:eur,ben:eur,10.00,November\n", exit.Usage, "had another reference or date")
 
@@ -64,7 +64,7 @@ func TestRetryOfAnUnstoredLineDoesNotStandForOtherContent(t *testing.T) {
 
 	// The ids only number the rows, and Gus has moved down. The line above him may be valid or not.
 	o.want(command, "pay.csv", moved, exit.Usage, "which is unpaid")
-	o.want(command, "pay.csv", idHeader+"1,shop:eur,zoe:eur,12.00,Tips\n"+gusLast, exit.Usage, "may be that same payment")
+	o.want(command, "pay.csv", idHeader+"1,shop:eur,zoe:eur,12.00,Tips\n"+gusLast, exit.Usage, "has changed since batch tips")
 	o.want("reverse --batch tips --fail-on-warning --file", "pay.csv", moved, exit.Usage, "may be another payment")
 
 	o.want("reverse --batch tips --fail-on-warning --file", "pay.csv", tips, exit.OK, "reversed: 45.00 EUR")
@@ -128,7 +128,7 @@ func TestReversedBankWideIDDoesNotCountAsPaid(t *testing.T) {
 	o.want(command+"nov", "nov.csv", wrong, exit.Usage, "was reversed")
 }
 
-func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
+func TestCorrectionInTheOriginalLeadsToARetry(t *testing.T) {
 	for name, c := range map[string]struct{ flags, file string }{
 		"positions":     {file: "from,to,amount\nshop:eur,ben:eur,700\nana:eur,ben:eur,5\n"},
 		"ids":           {file: "id,from,to,amount\nE1,shop:eur,ben:eur,700\nE2,ana:eur,ben:eur,5\n"},
@@ -139,12 +139,12 @@ func TestCorrectionInTheOriginalLeadsToARejectedFile(t *testing.T) {
 			o := newOffice(t)
 			o.want(command, "pay.csv", c.file, exit.Refused, "1 committed, 1 refused")
 
-			out := o.want(command, "pay.csv", strings.Replace(c.file, "ana:eur", "shop:eur", 1), exit.Usage, "Restore the original lines")
+			out := o.want(command, "pay.csv", strings.Replace(c.file, "ana:eur", "shop:eur", 1), exit.Usage, "has changed since batch july refused 1 line")
 
 			printed := printedCommand.FindAllString(out, -1)
 			require.Len(t, printed, 1)
 			require.Contains(t, printed[0], "--batch july ")
-			require.Contains(t, printed[0], "--rejected")
+			require.Contains(t, printed[0], "--retry")
 		})
 	}
 }
@@ -154,8 +154,7 @@ func TestInvalidLinesAreNotCountedAsNew(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop, "pay.csv", file, exit.Refused, "1 committed, 2 refused")
 
-	o.want(fromShop+"--batch pay.csv", "pay.csv", file, exit.Refused, "0 new, 1 already done, 2 invalid")
+	o.want(fromShop+"--batch pay.csv", "pay.csv", file, exit.Refused, "0 new, 1 already done, 2 previously refused")
 	o.want(fromShop, "pay.csv", file, exit.Usage, "1 committed, 2 refused; nothing was sent")
-	o.reject(fromShop, "pay.csv", file, "2 refused")
 	o.want(fromShop+"--batch pay.csv", "pay.csv", file+"ben:eur,3\n", exit.Refused, "1 new, 1 already done, 2 previously refused")
 }

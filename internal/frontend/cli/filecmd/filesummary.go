@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -19,9 +20,6 @@ import (
 
 // refusedNamed is how many refused lines are listed on stderr.
 const refusedNamed = 10
-
-// onlyComments describes a rejected file that cannot pay anything.
-const onlyComments = "%s has the refused lines only as comments, so there is nothing to run. Each comment says why."
 
 // finish prints the summary and says how the run ended. stopped is the error that ended it early.
 func (r *fileRun) finish(run *payrun.Run, elapsed time.Duration, stopped error) error {
@@ -49,7 +47,7 @@ func (r *fileRun) finish(run *payrun.Run, elapsed time.Duration, stopped error) 
 	if stopped != nil {
 		end = exit.Errorf(client.CodeInternal, "stopped after %d of %d lines: %v", r.result.Answered, v.Total, stopped).Hint("to resume, run: %s", r.resumeCommand())
 	}
-	if err := run.WriteRejected(v.NotSent + v.Unavailable + v.Unknown); err != nil {
+	if err := run.FinishReport(); err != nil {
 		end = exit.Errorf(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).Hint("to write it again, run: %s", r.resumeCommand())
 	}
 	return r.app.Answer(v, &v.Error, end, func(w io.Writer) {
@@ -138,28 +136,37 @@ func (r *fileRun) refusedTable(w io.Writer) {
 		rows = append(rows, []string{"line", fmt.Sprint(p.Line), p.From + " -> " + p.To, p.Amount.String(), why})
 	}
 	r.app.Grid(w, ". #. >. #. .", "", rows)
+	if more := r.result.Refused - len(rows); more > 0 {
+		_, _ = fmt.Fprintf(w, "  ... and %s more refused%s\n", human.Count(more), r.reportAdvice())
+	}
+	for _, text := range r.refusalNotes() {
+		_, _ = fmt.Fprintln(w, "  "+cmdline.Local.Explain(text))
+	}
+}
+
+// reportAdvice ends the count of the refused lines that are not listed.
+func (r *fileRun) reportAdvice() string {
+	if r.args.Rejected != "" {
+		return ""
+	}
+	return "; --rejected FILE lists them all"
+}
+
+// refusalNotes says where the refused lines are listed, and how to pay them.
+func (r *fileRun) refusalNotes() (notes []string) {
+	if r.result.Refused > 0 && r.args.Rejected != "" {
+		notes = append(notes, fmt.Sprintf("Wrote a report of %s to %s.", human.Plural(r.result.Refused, "refused line"), r.args.Rejected))
+	}
 	if r.result.OutOfOrder {
-		_, _ = fmt.Fprintln(w, "  "+payrun.OutOfOrderNotice)
+		notes = append(notes, payrun.OutOfOrderNotice)
 	}
-	switch {
-	case r.result.Refused == 0:
-	case r.result.Comments == r.result.Refused:
-		_, _ = fmt.Fprintf(w, "  "+onlyComments+"\n", r.args.Rejected)
-	case r.result.TimedOut > 0: // the error has the next steps
-	case r.args.Rejected != "":
-		_, _ = fmt.Fprintf(w, "  Wrote %s to %s. Fix that file, then run:\n  %s\n", human.Plural(r.result.Refused, "refused line"), r.args.Rejected,
-			cmdline.Local.Explain(r.RejectedCommand()))
-	default:
-		command := r.app.Command("file-transfer %s%s", cmdline.Word(r.args.File), r.flags())
-		if r.args.Batch != "" || r.args.Again || r.args.GlobalIDs || r.unfinishedCount() > 0 {
-			command = r.resumeCommand()
-		}
-		what := "to write them to a file for a retry"
-		if more := r.result.Refused - len(rows); more > 0 {
-			what = "and " + human.Count(more) + " more; to write them all to a file"
-		}
-		_, _ = fmt.Fprintf(w, "  ... %s: %s\n", what, cmdline.Local.Explain(command+" --rejected FILE"))
+	if r.result.TimedOut > 0 { // the error has the next steps
+		return notes
 	}
+	for _, step := range r.result.RefusalSteps {
+		notes = append(notes, strings.ToUpper(step[:1])+step[1:])
+	}
+	return notes
 }
 
 // rows prints the counts by kind of transfer. Notes go to stderr, and --quiet does not hide refused
@@ -190,19 +197,10 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 		a.Tellf("%s", text)
 	}
 	if more := refused - refusedNamed; more > 0 {
-		a.Tellf("and %s", human.Plural(more, "more refused line"))
+		a.Tellf("and %s%s", human.Plural(more, "more refused line"), r.reportAdvice())
 	}
-	if r.result.OutOfOrder {
-		a.Tellf(payrun.OutOfOrderNotice)
-	}
-	switch {
-	case r.result.Comments == refused:
-		a.Tellf(onlyComments, r.args.Rejected)
-	case r.result.TimedOut > 0: // the error has the next steps
-	case r.args.Rejected == "":
-		a.Tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.resumeCommand())
-	default:
-		a.Tellf("All refused transfers were written to %s. Fix them, then run:\n  %s", r.args.Rejected, r.RejectedCommand())
+	for _, text := range r.refusalNotes() {
+		a.Tellf("%s", text)
 	}
 }
 

@@ -1,7 +1,6 @@
 package filecmd_test
 
 import (
-	"path/filepath"
 	"testing"
 
 	"raftbank/internal/core/ledger"
@@ -33,12 +32,11 @@ func TestFilesWithEffectiveDates(t *testing.T) {
 	if _, err := c.Books().Close(t.Context(), "2020-01-31"); err != nil {
 		t.Fatal(err)
 	}
-	rest := filepath.Join(t.TempDir(), "rest.xlsx")
 	runFileSteps(t, c, []fileStep{
 		{"file-transfer FILE --batch a", paid, 0, "0 new, 2 already done", "1200"},
 		{"file-transfer FILE --batch b --dry-run -o table", late, 3, "the books are closed through 2020-01-31", "1200"},
-		{"file-transfer FILE --batch b --rejected " + rest, late, 3, "closed", "1500"},
-		{"file-transfer " + rest + " --dry-run -o json", "", 3, `"status":"period_locked","effective_date":"2020-01-15"`, "1500"},
+		{"file-transfer FILE --batch b", late, 3, "closed", "1500"},
+		{"file-transfer FILE --batch b --retry --hold-back=false --dry-run -o json", late, 3, `"status":"period_locked","effective_date":"2020-01-15"`, "1500"},
 		{"reverse --file FILE --batch a", paid, 0, "", "300"},
 	})
 }

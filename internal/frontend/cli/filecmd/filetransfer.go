@@ -32,12 +32,13 @@ type fileTransferArgs struct {
 	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
 	Batch       string // "" means the file's name, if the file has not been run before
 	Again       bool   // pay the lines even if another batch has; play money needs no Batch
+	Retry       bool   // send the refused lines of Batch again
 	Unchanged   bool   // send the file even if its earlier runs cannot be looked up
 	Concurrency int    // transfers in flight
 	Unordered   bool   // do not preserve the order of lines that share an account
 	HoldBack    choice // a line that has timed out withholds the later lines of its customers
 	FailOnAbort choice // exit 3 if any transfer aborted
-	Rejected    string // file that receives the refused lines; "" means none
+	Rejected    string // file that receives a report of the refused lines; "" means none
 }
 
 // choice is a boolean flag whose default depends on the file.
@@ -78,8 +79,10 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			"Nothing is sent if a line that was already sent has changed, if another batch has used one of the ids, "+
 			"or if another batch has run the same payments within 35 days. Without ids, half of that batch's payments count as the same. "+
 			"With other ids, the same payments and references are refused for five days. To pay such a file anyway, pass --batch NAME --again with a new name.\n\n"+
-			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
-			"file that you can fix and run. Its column retry_id identifies each line, which is then paid once, under any batch name and in any position.\n\n"+
+			"A refused line stays refused until you ask for a retry. Correct it in the same file if necessary, and run that with --batch NAME --retry. "+
+			"The refused lines are then sent as the file now has them. Every line that was paid must be unchanged and in its place. "+
+			"If you have paid a refused line in another way, set its amount to 0 first. "+
+			"In a history, only lines that have timed out are retried, unless you pass --hold-back=false.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
 			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. A run that resumes a batch kills no server. "+
 			"Elsewhere, only the transfers run. Balances are not reset between sets.\n\n"+
@@ -93,19 +96,20 @@ func NewFileTransferCmd(a *app.App) *cobra.Command {
 			return runFileTransfer(ctx, a, f)
 		})
 	cmd.Example = "  raftbank file-transfer payroll.xlsx --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
-		"  raftbank file-transfer wages.csv --batch week-23 --again\n" +
+		"  raftbank file-transfer wages.csv --batch week-23 --again\n  raftbank file-transfer wages.csv --batch week-23 --retry\n" +
 		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
 	flags := cmd.Flags()
 	f.addReadingFlags(flags)
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file (default: the file's name)")
 	flags.BoolVar(&f.Again, "again", false, "pay the file even if another batch has paid it or used its ids; needs a new name in --batch, except for numbered accounts without a currency")
+	flags.BoolVar(&f.Retry, "retry", false, "also send the lines that the batch has refused, as the file now has them; needs --batch")
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send a file without ids even if a cluster cannot be checked for earlier runs, and skip the id check; use only if the file is new, or is unchanged and has run only under this batch name")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
 	flags.BoolVar(&f.HoldBack.value, "hold-back", false, "treat any file as a history, whose lines wait for the retry of one that has timed out; with =false, they never wait for it")
 	flags.BoolVar(&f.FailOnAbort.value, "fail-on-abort", true, "exit with code 3 if a line is refused; pass =false for a file with expected refusals")
-	flags.StringVar(&f.Rejected, "rejected", "", "write refused transfers and their reasons to the new `FILE`, a workbook if its name ends in .xlsx, so that you can fix and run them")
+	flags.StringVar(&f.Rejected, "rejected", "", "write a report of the refused lines to `FILE`, a workbook if its name ends in .xlsx; it replaces only an earlier report")
 	return cmd
 }
 
@@ -209,7 +213,7 @@ func (r *fileRun) options() payrun.Options {
 	a, f := r.app, r.args
 	o := payrun.Options{
 		Topology: a.Topology, Now: a.Now, Caller: tokenHolder(a, r.bank), Name: f.File, Batch: r.v.Batch,
-		BatchGiven: f.Batch != "", Again: f.Again, PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
+		BatchGiven: f.Batch != "", Again: f.Again, PayerGiven: f.From != "", Retry: f.Retry, IsBankAccount: a.Style().IsBankAccount,
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil, InShell: a.InShell,
 	}
@@ -234,12 +238,15 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if f.HoldBack.isOn() && f.Unordered {
 		return exit.Usagef("--hold-back keeps the order of the lines, so it cannot be used with --unordered; nothing was sent")
 	}
+	if f.Retry && f.Batch == "" {
+		return exit.Usagef("--retry needs --batch; nothing was sent").
+			Hint("pass the batch name that the first run printed. By default, a batch is named after its file")
+	}
 	if f.Batch, err = r.batchName(); err != nil {
 		return err
 	}
 	err = readTable(a, &f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
 		o.EarlierIDs = f.EarlierIDs
-		o.KeepOthers = f.Rejected != ""
 		r.file, err = payfile.ReadPayments(ctx, in, o)
 		return err
 	})

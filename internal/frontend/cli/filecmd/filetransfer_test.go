@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -147,43 +145,10 @@ func TestFileTransferInterrupted(t *testing.T) {
 	}
 }
 
-// A line with an unknown outcome may have been paid, so it is left out of the --rejected file,
-// which runs under new ids. That file says how many such lines there are, and how to finish them.
-func TestRejectedFileOmitsUnknownOutcomes(t *testing.T) {
-	b := &faultyBank{Backend: clitest.NewBank(t)}
-	b.losesAnswer.Store(true)
-	file := clitest.NewFile(t, "pay.txt", "1,2,3\n7,7,1 # who?\n")
-	path := filepath.Join(filepath.Dir(file), "again.txt")
-	code, out := clitest.RunLine(t, b, "file-transfer "+file+" --batch may --rejected "+path)
-	require.Equal(t, exit.Unknown, code, out)
-
-	// Later releases must read this retry id.
-	text, err := os.ReadFile(path)
-	require.NoError(t, err)
-	const want = `# 1 transfer from DIR/pay.txt, refused in batch may.
-# Fix them, then run this file with the command below. Repeating that command pays nothing twice:
-#   raftbank file-transfer DIR/again.txt --batch may-again --rejected DIR/again-again.txt
-# Keep the retry_id of each line. It ensures that the line is paid only once.
-# Not listed here: 1 more that may or may not have been paid. To finish those, run the original file again:
-#   raftbank file-transfer DIR/pay.txt --batch may --rejected DIR/again_2.txt
-from,to,amount,currency,reference,date,id,retry_id
-
-# line 2: account 7 cannot pay itself [column D: # who?]
-7,7,1,,,,,rb-retry-7DV3PN7FJ11D8YDBDP90RG425X-1-f2dd2a8a
-`
-	require.Equal(t, want, strings.ReplaceAll(string(text), filepath.Dir(path)+string(filepath.Separator), "DIR/"))
-
-	// A run without refusals leaves no file.
-	code, out = clitest.RunLine(t, b, "file-transfer "+clitest.NewFile(t, "june.txt", "1,2,3\n")+" --batch june --rejected "+path+"2")
-	require.Equal(t, exit.OK, code, out)
-	require.NoFileExists(t, path+"2")
-}
-
 // A line whose account does not exist is refused on its own, and is paid at most once afterwards.
 func TestFileWithMissingAccounts(t *testing.T) {
 	c := clitest.NewBank(t)
 	file := clitest.NewFile(t, "may.csv", "@world,ann:eur,10\nann:eur,bob:eur,1.50\n@nobody,ann:eur,2\nann:eur,@fees,3\n")
-	rejected := file + ".rejected"
 	for _, x := range []struct {
 		line string
 		code int
@@ -195,10 +160,10 @@ func TestFileWithMissingAccounts(t *testing.T) {
 		{"balance ann:eur -o table", 0, "balance 7.00"},
 		{"file-transfer " + file + " --batch may.csv -o jsonl", 3, `"from":"ann:eur","to":"bob:eur","amount":"150"`},
 		{"account open bob:eur --currency EUR", 0, ""},
-		{"file-transfer " + file + " --batch may.csv --rejected " + rejected, 3, "2 already done, 1 previously refused"},
+		{"file-transfer " + file + " --batch may.csv", 3, "2 already done, 1 previously refused"},
 		{"balance ann:eur -o table", 0, "balance 7.00"},
-		{"file-transfer " + rejected + " --batch may.csv-again", 3, "company account @nobody does not exist"},
-		{"file-transfer " + rejected + " --batch may.csv-again", 3, "1 already done"},
+		{"file-transfer " + file + " --batch may.csv --retry", 3, "company account @nobody does not exist"},
+		{"file-transfer " + file + " --batch may.csv --retry", 3, "3 already done"},
 		{"file-transfer " + file + " --batch may.csv", 3, "3 already done"},
 		{"balance ann:eur -o table", 0, "balance 5.50"},
 		{"file-transfer " + clitest.NewFile(t, "may.csv", "@world,anne:eur,10\n") + " --batch may.csv", 2, "may.csv:1: was @world -> ann:eur"},

@@ -1,12 +1,9 @@
 package filecmd_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
@@ -15,27 +12,22 @@ import (
 func TestOverlappingExportsRetryALineOnce(t *testing.T) {
 	o := newOffice(t)
 	const export = "id,to,amount\nPO-2,nora:eur,200\n"
-	offers := func(batch string, phrases ...string) bool {
-		rest := filepath.Join(t.TempDir(), "rest.csv")
-		o.want(fromShop+"--global-ids --batch "+batch+" --rejected "+rest, batch+".csv", export, exit.Refused, phrases...)
-		text, err := os.ReadFile(rest)
-		require.NoError(t, err)
-		return strings.Contains(string(text), "\nshop:eur,nora:eur")
-	}
+	const command = fromShop + "--global-ids --batch "
 
-	// Only the batch that was refused first offers the line.
-	require.True(t, offers("week1", "!warning"))
-	require.False(t, offers("week2", "may still be unpaid"))
-	require.True(t, offers("week1", "!warning"))
+	// Only the batch that was refused first offers a retry.
+	o.want(command+"week1", "week1.csv", export, exit.Refused, "!warning", "--global-ids --retry")
+	o.want(command+"week2", "week2.csv", export, exit.Refused, "may still be unpaid", "!--global-ids --retry")
+	o.want(command+"week1", "week1.csv", export, exit.Refused, "!warning", "--global-ids --retry")
 	o.want(fromShop+"--global-ids --batch week3 --fail-on-warning", "week3.csv", export, exit.Usage, "may still be unpaid")
 }
 
-// If a mistyped account is corrected and the batch is run again, the line is reported as "refused
-// earlier". The corrected file is also recognized as a repeat under other batch names.
-func TestCorrectedLineIsRefusedEarlier(t *testing.T) {
+// If a mistyped account is corrected and the batch is run again, the line is retried only on
+// request. The corrected file is then recognized as a repeat under other batch names.
+func TestCorrectedFileIsARepeat(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--batch july", "wages.csv", strings.Replace(payroll, "ben", "bne", 1), exit.Refused, "there is no account bne:eur")
-	o.want(fromShop+"--batch july", "wages.csv", payroll, exit.Refused, "refused earlier", "--rejected FILE", "!there is no account")
+	o.want(fromShop+"--batch july", "wages.csv", payroll, exit.Usage, "has changed since", "!there is no account")
+	o.want(fromShop+"--batch july --retry", "wages.csv", payroll, exit.OK, "1 committed")
 	o.want(fromShop, "wages.csv", payroll, exit.Usage, repeatRefusal)
 	o.want(fromShop+"--fail-on-warning", "copy.csv", payroll, exit.Usage, samePayments)
 	o.want(fromShop+"-o json", "wages.csv", payroll+"ana:eur,1", exit.Usage, "a file of this name ran", `"committed":0`)
@@ -82,7 +74,7 @@ func TestRetryAndDryRunAreAsStrictAsTheRun(t *testing.T) {
 	rest := filepath.Join(t.TempDir(), "rest")
 	const flags = " --strict --fail-on-warning --fail-on-abort --rejected "
 	o.want(fromShop+"-o table --batch aug"+flags+rest+".csv", "pay.csv", "to,amount\nsven:eur,4\n", exit.Refused,
-		"Wrote 1 refused line", "--batch aug-again"+flags+rest+"-again.csv")
+		"Wrote a report of 1 refused line", flags+rest+".csv --retry")
 	o.want(fromShop+"--dry-run --fail-on-abort", "big.csv", "to,amount\nana:eur,792281625142643375935439503.36\n", exit.Refused)
 }
 

@@ -41,7 +41,7 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 			"With --file instead of PAYMENT, it reverses every payment of one run of \"raftbank file-transfer\". Give the file as it "+
 			"was paid, with the same --batch and the same flags for reading it, and try --dry-run first. "+
 			"If a later batch has run a file of the same name, --batch is required. Lines that were not "+
-			"sent are never paid. A refused line that was paid under its retry_id is reversed too. "+
+			"sent are never paid. A refused line that a retry has paid is reversed too. "+
 			"Lines that cannot be reversed are listed with the reason, and stop a corrected file that has them. Repeating the command tries "+
 			"them again, and reverses nothing twice. A line with an effective date is reversed on that date, unless you give "+
 			"--effective-date. If its period is closed, it is not reversed until you reopen the period or give another date. "+

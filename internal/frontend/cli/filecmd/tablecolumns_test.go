@@ -134,7 +134,7 @@ func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
 	file := b.File("from,to,amount,kind\n1,2,3,clawback\n3,4,99,bonus\n")
 	b.Want(exit.Usage, "file-transfer --strict "+file, `has "clawback" in 1 line (amount 3.00), "bonus" in 1 line (amount 99.00)`)
 	b.Has(map[string]string{"2": "10"})
-	b.Want(exit.Refused, "file-transfer --strict --columns ignore=kind "+file, "--strict --rejected FILE")
+	b.Want(exit.Refused, "file-transfer --strict --columns ignore=kind "+file, "--strict --retry")
 	b.Want(exit.Usage, "reverse --strict --file "+file, "ignore=kind")
 	b.Has(map[string]string{"2": "13"})
 }

@@ -2,18 +2,16 @@ package payfile
 
 import (
 	"regexp"
-	"strconv"
 	"strings"
 )
 
 // originComment matches the first comment of a rejected file of any release, also after a spreadsheet
 // has split it into cells.
-var originComment = regexp.MustCompile(`^# (\d[\d,]*) transfers? from .*\brefused in batch (.+?)\.( No money was moved for them\.)?[\s,;|"]*$`)
+var originComment = regexp.MustCompile(`^# \d[\d,]* transfers? from .*\brefused in batch (.+?)\.( No money was moved for them\.)?[\s,;|"]*$`)
 
 // Origin is what the first comment of a rejected file says. It is zero for any other file.
 type Origin struct {
 	Batch string // the batch that refused the lines
-	Lines int    // how many lines were written
 }
 
 func parseOrigin(comment string) Origin {
@@ -21,8 +19,7 @@ func parseOrigin(comment string) Origin {
 	if match == nil {
 		return Origin{}
 	}
-	lines, _ := strconv.Atoi(strings.ReplaceAll(match[1], ",", "")) // only digits are left
-	return Origin{Batch: match[2], Lines: lines}
+	return Origin{Batch: match[1]}
 }
 
 // unquoteComment restores a comment of a rejected file that was saved with quoted cells. It returns

@@ -1,58 +1,50 @@
 package payfile
 
-// This file has the rows of a rejected file, and reads them back after the user has sorted them or
-// joined several such files.
+// This file recognizes a report of refused lines. It also reads the rejected files that releases up to
+// 0.11.0 wrote instead, after the user has sorted them or joined several.
 
 import (
+	"context"
+	"errors"
+	"io"
 	"slices"
 	"strings"
 
 	"raftbank/internal/text/safetext"
 )
 
-// Header is the header of a file whose lines come from Payment.Row. Use TermsHeader instead if any
-// payment has an effective date or may overdraw.
+// ReportColumn is the first column of a report. It has the number of each refused line.
+const ReportColumn = "refused_line"
+
+var errReport = errors.New("it is a report of refused lines, which cannot be paid. " +
+	"Correct the lines in the original file, and run that with its --batch and --retry")
+
+// IsReport reports whether a file is a report of refused lines.
+func IsReport(ctx context.Context, in io.Reader) bool {
+	t, err := openTable(ctx, in, paymentKind, &Options{}, &Summary{})
+	if err == nil {
+		t.close()
+	}
+	return errors.Is(err, errReport)
+}
+
+// isReportHeader reports whether a row has the cell ReportColumn, with whichever separator and quotes.
+func isReportHeader(r row) bool {
+	cells := strings.FieldsFunc(clean(r.text), func(c rune) bool { return strings.ContainsRune(separators+`" `, c) })
+	return slices.Contains(cells, ReportColumn)
+}
+
+// These are the headers of a rejected file, without RetryHeader. The second is for payments that have
+// an effective date or may overdraw.
 const (
-	Header      = "from,to,amount,currency,reference,date,id"
-	TermsHeader = Header + ",effective_date,overdraw"
+	rejectedHeader = "from,to,amount,currency,reference,date,id"
+	termsHeader    = rejectedHeader + ",effective_date,overdraw"
 )
 
 // maxSortedBytes limits the text above the header of a sorted rejected file, which is kept in memory.
 const maxSortedBytes = 32 << 20
 
-// Row returns the payment as a line of CSV, in which a spreadsheet finds no formula. With a retry id,
-// it reads back the same below its header. Without one, its reference may keep some apostrophes.
-func (p *Payment) Row() string {
-	id := safetext.AddApostrophes(p.ID)
-	if p.Retry.IsZero() { // the id identifies the line, so it gets only an apostrophe that clean removes
-		id = p.ID
-		if clean("'"+id) == id {
-			id = "'" + id
-		}
-	}
-	cells := []string{p.From, p.To, p.Amount.String(), p.Amount.Currencies, safetext.AddApostrophes(p.Reference), p.Date, id}
-	if p.HasTerms() {
-		cells = append(cells, p.EffectiveDate, map[bool]string{true: "yes"}[p.Overdraw])
-	}
-	for i, text := range cells {
-		if strings.ContainsAny(text, separators+"\"#/\n") {
-			cells[i] = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
-		}
-	}
-	return strings.Join(cells, ",")
-}
-
-// RetryRow is Row for a table whose header ends with RetryHeader. terms says that the rest of the
-// header is TermsHeader.
-func (p *Payment) RetryRow(terms bool) string {
-	row := p.Row()
-	if terms && !p.HasTerms() {
-		row += ",,"
-	}
-	return row + "," + p.Retry.String()
-}
-
-// withoutApostrophes returns a text cell as it was before Payment.Row.
+// withoutApostrophes returns a text cell without the apostrophes that kept it from being a formula.
 func (c cell) withoutApostrophes() cell {
 	c.text = safetext.RemoveApostrophes(c.text)
 	c.shown = safetext.RemoveApostrophes(c.shown)
@@ -60,7 +52,7 @@ func (c cell) withoutApostrophes() cell {
 }
 
 // raiseHeader moves the header above the first row with a retry id. A spreadsheet takes the first
-// comment of a rejected file for its header, and sorts the real one among the lines.
+// comment of a rejected file for its header, and sorts the real one among the lines. A report ends in errReport.
 func (t *table) raiseHeader() {
 	var ahead []row
 	first := -1 // the index of that row
@@ -75,6 +67,10 @@ func (t *table) raiseHeader() {
 		ahead = append(ahead, r)
 		if isRemark(r) {
 			continue
+		}
+		if isReportHeader(r) {
+			t.unread(nil, errReport)
+			return
 		}
 		if mentionsRetryID(r.text) {
 			if first < 0 {
@@ -137,5 +133,5 @@ func isRetryHeader(cells []cell) bool {
 		names = append(names, c.text)
 	}
 	header, ok := strings.CutSuffix(strings.TrimRight(strings.Join(names, ","), ","), ","+RetryHeader)
-	return ok && (header == Header || header == TermsHeader)
+	return ok && (header == rejectedHeader || header == termsHeader)
 }

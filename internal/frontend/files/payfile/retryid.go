@@ -1,7 +1,8 @@
 package payfile
 
-// This file reads the column retry_id of a rejected file. A line that lost its retry id could be paid
-// twice, so the id is recognized by its own form: under any header or none, whatever --columns says.
+// This file reads the column retry_id of a rejected file of releases 0.8.0 to 0.11.0. A line that lost
+// its retry id could be paid twice, so the id is recognized by its own form: under any header or none,
+// whatever --columns says.
 
 import (
 	"crypto/sha256"
@@ -27,7 +28,7 @@ const (
 var (
 	retryPattern = regexp.MustCompile(retryPrefix + `(\w+)-(\d+)-\w+`)
 
-	errDamagedRetryID = errors.New("the retry_id is damaged: restore it, or run the original file again with its --batch and a new --rejected file")
+	errDamagedRetryID = errors.New("the retry_id is damaged: restore it, or correct the line in the original file, and run that with its --batch and --retry")
 )
 
 // RetryID identifies a refused line in the whole bank. The zero value means that a line has none.
@@ -39,12 +40,8 @@ type RetryID struct {
 // IsZero reports whether the line has no retry id.
 func (id RetryID) IsZero() bool { return id.Attempt == 0 }
 
-// String returns the id with a checksum, as text that spreadsheets leave alone, or "" if it is zero.
-// Later releases must read this form.
+// String returns the id with a checksum, as a rejected file has it.
 func (id RetryID) String() string {
-	if id.IsZero() {
-		return ""
-	}
 	text := fmt.Sprintf("%s%s-%d", retryPrefix, id.First, id.Attempt)
 	sum := sha256.Sum256([]byte(text))
 	return fmt.Sprintf("%s-%x", text, sum[:4])
@@ -139,7 +136,7 @@ func (r *paymentReader) checkRetryIDs() error {
 	own := r.Retries > 0 || r.table.remarks.retryNotice
 	expected := own || r.retries.unclaimed >= 0
 	if without := r.retries.without; expected && without.Count > 0 {
-		r.RetryWarning = fmt.Sprintf("the retry_id that --rejected writes is missing from line %d (%d in all). "+
+		r.RetryWarning = fmt.Sprintf("the retry_id of a rejected file is missing from line %d (%d in all). "+
 			"Such a line is a new payment, so a refused line could be paid twice. Restore its retry_id, and put new payments in a file of their own",
 			without.First[0].Line, without.Count)
 		if r.retries.foreign && !own && r.table.remarks.origin.Batch == "" {

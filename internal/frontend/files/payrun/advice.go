@@ -58,11 +58,6 @@ func (r *Run) notePaid(lines []*line, known []client.Known) {
 const continueOther = "to continue that run, pass its name to --batch, and add --retry to pay the lines that it refused. " +
 	"By default, a batch is named after its file. To check a name first, add --dry-run, which must report lines from earlier runs"
 
-// retryAdvice says how to pay the lines that this batch has refused.
-func (r *Run) retryAdvice() string {
-	return "to write the refused lines to a file for a retry, run: " + r.resumeCommand() + " --rejected FILE"
-}
-
 // correctionAdvice says how to correct a line that is paid. It names a payment only if this batch
 // has made it, and no line seems to have moved.
 func (r *Run) correctionAdvice() string {

@@ -2,8 +2,6 @@ package payrun
 
 import (
 	"crypto/rand"
-	"strconv"
-	"strings"
 	"time"
 
 	"raftbank/internal/bank"
@@ -19,18 +17,4 @@ func UniqueName(file string, now time.Time) string {
 
 func datedName(name string, now time.Time) string {
 	return name + "@" + now.UTC().Format("2006-01-02T15:04:05")
-}
-
-// NextAttempt returns the batch name for retrying a batch's refused lines: may, may-again,
-// may-again-2 and so on. The name is deterministic, so even lines without retry ids get the same ids
-// whenever they are run.
-func NextAttempt(name string) string {
-	stem, number, found := strings.Cut(name, "-again")
-	switch n, err := strconv.Atoi(strings.TrimPrefix(number, "-")); {
-	case found && number == "":
-		return name + "-2"
-	case found && err == nil && n > 0:
-		return stem + "-again-" + strconv.Itoa(n+1)
-	}
-	return name + "-again"
 }

@@ -11,15 +11,19 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// noteChanged records that the bank has another transfer under a line's id. If that was refused, retry
-// is the payment that has replaced it, or nil.
-func (r *Run) noteChanged(p *line, other, retry *client.Result) {
+// noteChanged records that the bank has another transfer under a line's id.
+func (r *Run) noteChanged(p *line, other *client.Result) {
 	p.changed = other.Outcome != ""
+	if t := &other.Transfer; t.From != 0 && t.From == p.transfer.To && t.To == p.transfer.From && t.Amount == p.transfer.Amount {
+		r.plan.swapped++
+	}
+	r.plan.changed.Add(p.Line, r.describeChange(p, other))
+}
+
+// describeChange says how a line differs from the transfer that the bank has in its place.
+func (r *Run) describeChange(p *line, other *client.Result) string {
 	was, how, terms := "another transfer", "not finished", ""
 	if t := other.Transfer; t.From != 0 {
-		if t.From == p.transfer.To && t.To == p.transfer.From && t.Amount == p.transfer.Amount {
-			r.plan.swapped++
-		}
 		was = r.describeStored(p, &t)
 		terms = termsBeside(&p.transfer, &t)
 	}
@@ -29,21 +33,14 @@ func (r *Run) noteChanged(p *line, other, retry *client.Result) {
 	if when := other.When(); when != "" {
 		how += " on " + when
 	}
-	if retry != nil {
-		how += ", and a retry paid " + r.describeStored(p, &retry.Transfer)
-	} else if other.Outcome == client.Aborted && r.isOwn(other) {
-		r.plan.retries.correctable++
+	if p.attempt.Number > 0 && other.Outcome != client.Aborted {
+		how += " as a retry"
 	}
 	is := p.Amount.String()
 	if p.named && !p.missing() {
 		is = r.host.Money(p.transfer.Amount.String(), p.transfer.Currency)
 	}
-	r.plan.changed.Add(p.Line, fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms))
-}
-
-// isOwn reports whether this batch may have got a result. A shared id can have an older one.
-func (r *Run) isOwn(result *client.Result) bool {
-	return !r.numbering.isShared() || !r.marked.IsZero() && !result.Already.Before(r.marked)
+	return fmt.Sprintf("was %s, %s; now it is %s", was, how, human.Transfer(p.From, p.To, is)+terms)
 }
 
 // describeStored returns a transfer of the bank in the form of a line.
@@ -83,9 +80,6 @@ func (r *Run) refuseChanged(ctx context.Context) error {
 		return exit.Usagef("%s differs from what batch %s sent: %s went in the opposite direction; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
 			Hint("%s", r.directionHint())
 	}
-	if r.plan.retries.correctable == n {
-		return r.refuseCorrected()
-	}
 	if r.numbering == byGlobalID {
 		return exit.Usagef("%s of %s: the bank already has another transfer with that id; nothing was sent", human.Plural(n, "line"), r.o.Name).
 			Hint("give new payments new ids, or omit --global-ids if the ids only number the rows")
@@ -110,15 +104,4 @@ func (r *Run) skippedAdvice() string {
 		return ""
 	}
 	return ". If the batch ran with --on-error=skip, replace each line that it skipped with 1,2,0"
-}
-
-// refuseCorrected returns the error for a file in which only refused lines have changed. Its user wants
-// to pay those, so the advice must not pay the others again.
-func (r *Run) refuseCorrected() error {
-	command := r.resumeCommand()
-	if r.o.Rejected == "" {
-		command += " --rejected FILE"
-	}
-	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(r.plan.changed.Count, "refused line")).
-		Hint("restore the original lines, and correct them in a rejected file instead. To write that file, run: %s", command)
 }

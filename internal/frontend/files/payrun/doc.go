@@ -10,7 +10,7 @@
 //
 // Package payfile has read the file before. A run passes over it twice, one window of lines at a
 // time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
-// CheckRights, Review, and then either Preview, or Begin, Send and WriteRejected.
+// CheckRights, Review, and then either Preview, or Begin, Send and FinishReport.
 //
 // A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
 //
@@ -21,31 +21,30 @@
 //
 // # Refused lines
 //
-// A refused line has a chain of ids (bank.Attempt), which begins with the id that its batch gave it.
-// Every rejected file, of whichever generation, names that first id in the line's retry_id. The line
-// is paid at most once, because:
+// Each place in a file, or each id in its id column, has a chain of ids (bank.Attempt). A run sends a
+// line under the first of them. After a refusal, only a run with Options.Retry goes on to the next,
+// with the line that is then in that place. A line is paid at most once, because:
 //
-//  1. It has one chain. The chain depends only on the first id, and not on the batch, the position or
-//     the content of a retry. Package payfile refuses a damaged or repeated retry_id, and origin.go a
-//     missing one. The original file sends nothing but the first id.
-//  2. One id of a chain can commit. Before anything is sent under an id, every cluster has promised
+//  1. One id of a chain can commit. Before anything is sent under an id, every cluster has promised
 //     to apply nothing under the ids before it (useUpEarlier). Had one of those committed, that promise
 //     would have failed. This does not depend on what a file or a look-up says, so it holds after a
 //     crash, an unknown outcome or a restore, and for concurrent runs.
-//  3. An id pays once. A run asks every cluster about it first, and sends no other content under an id
-//     that is committed or unfinished.
+//  2. A run sends nothing unless every paid or undecided attempt equals the line in its place
+//     (applyOwn, compareTexts), and none is beyond the end of the file (followGaps, renumbered.go).
+//  3. It sends each other line under the chain of its own place.
 //
-// Following a chain (retries.go) only chooses the id to try, and keeps the reports true: a line whose
-// chain has committed is reported, and reversed, as the payment that was made. For that it must be the
-// refused line or its correction; see applyRetried.
+// By 1, each place has at most one payment. By 2 and 3, that payment is the line in the place. So the
+// batch's payments are a subset of the file's lines, however the refused lines were edited or moved.
+//
+// A retry is never implicit, because the user may have paid the line in another way. So a refusal
+// always uses up its id (useUpInvalid), and edits.go stops any other run whose refused lines have changed.
 //
 // The argument has two limits:
 //
-//   - Without an id column, the first id is a position in the original file. If the bank has not stored
-//     a refused line's content, moving the line there can give it a second chain. moved.go stops the
-//     run where that leaves a trace.
-//   - Releases up to 0.7.0 identified a retry by its place in the batch that NextAttempt names. A line
-//     must never be offered in both ways, so only a batch that was marked at its start (markRetryIDs)
-//     writes retry ids. For a bank-wide id, which batches share, its bank.Claim decides; see offers.go.
-//     An older client can still write a marked batch's lines without them; origin.go refuses its file.
+//   - Step 2 is a look-up. It misses a run at the same moment whose file has the lines in other places.
+//     With an id column, it also misses a paid line that was given another id.
+//   - Earlier releases wrote refused lines to a rejected file, which can still be paid; see oldfiles.go.
+//     From 0.8.0, such a line names its chain, so 1 applies, and markTaken stops it once a retry may have
+//     moved it to another. Before that it had no chain, so a retry takes only the lines that were refused
+//     after the marker by which those releases recorded that they write retry ids (markRetryIDs).
 package payrun

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/files/payfile"
@@ -31,35 +33,43 @@ type doubts struct {
 	// that assumption doubtful.
 	assumed payfile.Problems
 	other   client.Currency
-	moved   movedLines
 }
 
-// compareTexts notes the paid lines that were stored with another reference or date. A line that a
-// retry has paid may have the text of its refusal or that of the retry.
+// compareTexts notes the paid lines that were stored with another reference or date. A retry compares
+// all of them, because a refused line may have changed places with one that differs only in its text.
 func (r *Run) compareTexts(ctx context.Context, lines []*line) error {
 	d := &r.plan.doubts
-	for _, p := range lines {
-		// The bank has no original text of a blank refusal.
-		if !p.isPaid() || p.blank || p.Reference+p.Date == "" || d.compared == maxComparedTexts {
+	all := r.o.Retry && r.numbering != byGlobalID
+	differences := make([]string, len(lines))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(r.o.Concurrency)
+	for i, p := range lines {
+		if !p.isPaid() || p.Reference+p.Date == "" || d.compared >= maxComparedTexts && !all {
 			continue
 		}
 		d.compared++
-		stored, err := r.bank.transfers.Note(ctx, p.firstID())
-		difference := p.textDifference(stored)
-		if err == nil && difference != "" && p.attempt.Number > 0 {
-			stored, err = r.bank.transfers.Note(ctx, p.transfer.ID)
-			if stored.Reference == p.Reference && stored.Date == p.Date {
-				difference = ""
-			}
-		}
-		if err != nil {
+		group.Go(func() (err error) {
+			differences[i], err = r.compareText(ctx, p)
 			return err
-		}
+		})
+	}
+	err := group.Wait()
+	for i, difference := range differences {
 		if difference != "" {
-			d.otherText.Add(p.Line, difference)
+			d.otherText.Add(lines[i].Line, difference)
 		}
 	}
-	return nil
+	return err
+}
+
+// compareText returns the textDifference of a paid line. One that a rejected file has paid may still
+// have the text of its refusal.
+func (r *Run) compareText(ctx context.Context, p *line) (string, error) {
+	stored, err := r.bank.transfers.Note(ctx, p.transfer.ID)
+	if err == nil && p.paidByOldFile && p.textDifference(stored) != "" {
+		stored, err = r.bank.transfers.Note(ctx, p.firstID())
+	}
+	return p.textDifference(stored), err
 }
 
 // textDifference describes how the line's reference or date differs from a stored one, or returns "".
@@ -87,6 +97,12 @@ func (r *Run) noteDoubts(p *line) {
 	if currency := r.currency(p); currency != founding && currency != "" {
 		d.other = currency
 	}
+	r.plan.retries.renumbering.lastID = p.ID
+	if p.attempt.Number > 0 || !p.finishedAt.IsZero() {
+		r.plan.retries.edits.sent = p.through
+	} else if p.refusal == nil {
+		r.plan.retries.unsent = true
+	}
 	if p.refusedElsewhere {
 		d.elsewhere.Add(p.Line, p.ID)
 	}
@@ -108,8 +124,11 @@ func (r *Run) noteCourseAccounts(p *line) {
 // Review refuses a file that could pay a line twice, leave one unpaid or book it wrongly. Otherwise it
 // reports what the user should know before the file is paid. Call it after CheckRerun.
 func (r *Run) Review(ctx context.Context) error {
-	err := cmp.Or(r.checkRepeats(), r.checkRetryIDs(), r.checkMoved(), r.checkText(), r.checkCurrency())
+	err := cmp.Or(r.checkRepeats(), r.checkRejectedFile(), r.checkOriginal(), r.checkText(), r.checkEdited(), r.checkCurrency())
 	if err != nil {
+		return err
+	}
+	if err := r.checkRenumbered(ctx); err != nil {
 		return err
 	}
 	if r.plan.lookUpErr != nil {
@@ -122,6 +141,7 @@ func (r *Run) Review(ctx context.Context) error {
 	}
 	r.warnOfRefusedElsewhere(&r.plan.doubts.elsewhere)
 	r.noteRetried()
+	r.noteRetries()
 	return r.checkDates(ctx)
 }
 
@@ -153,6 +173,6 @@ func (r *Run) checkCurrency() error {
 func (r *Run) warnOfRefusedElsewhere(lines *payfile.Problems) {
 	if lines.Count > 0 {
 		r.host.Warnf(report.WarnRefusedElsewhere, "%s may still be unpaid: each id was refused, and another batch may have retried it under a new one, "+
-			"so --rejected writes it only as a comment. The first is %v", human.Plural(lines.Count, "line"), &lines.First[0])
+			"so --retry does not take it. The first is %v", human.Plural(lines.Count, "line"), &lines.First[0])
 	}
 }

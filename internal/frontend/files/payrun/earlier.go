@@ -33,6 +33,9 @@ func (r *Run) Check(ctx context.Context) error {
 	if err == nil {
 		err = r.replanIfUsed(ctx)
 	}
+	if err == nil {
+		err = r.replanIfHistory(ctx)
+	}
 	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
 		r.plan.lookUpErr = r.findRepeats(ctx)
 	}
@@ -58,6 +61,9 @@ func (r *Run) Check(ctx context.Context) error {
 		}
 		// With the same ids as before, nothing is applied twice.
 	}
+	if err := r.checkBegun(ctx); err != nil {
+		return err
+	}
 	switch {
 	case r.plan.doubtful.Count > 0:
 		return r.refuseDoubtful()
@@ -74,6 +80,8 @@ func (r *Run) Check(ctx context.Context) error {
 		return BadLines(r.o.Name, &r.plan.badTerms, r.summary)
 	case r.plan.changed.Count > 0:
 		return r.refuseChanged(ctx)
+	case r.plan.retries.edits.lines.Count > 0:
+		return r.refuseCorrected()
 	}
 	r.listZeros()
 	return nil
@@ -97,7 +105,7 @@ func (r *Run) findPlan(ctx context.Context, number numbering, lookUpErr error) e
 		err = r.tryLineNumbers(ctx)
 	}
 	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
-		r.plan.lookUpErr = r.lookUpEdited(ctx)
+		r.plan.lookUpErr = cmp.Or(r.lookUpEdited(ctx), r.lookUpOrigin(ctx))
 	}
 	return err
 }
@@ -133,10 +141,7 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := r.bank.files.EarlierTerms(ctx, transfers, known, terms); err != nil {
 		return err
 	}
-	for i, p := range lines {
-		p.transfer = transfers[i]
-	}
-	if err := r.applyOwn(ctx, lines, known); err != nil {
+	if err := r.applyOwn(ctx, lines, transfers, known); err != nil {
 		return err
 	}
 	if err := r.findGarbledIDs(ctx, lines, known); err != nil || r.reversing {
@@ -146,7 +151,7 @@ func (r *Run) lookUp(ctx context.Context, all []*line) error {
 	if err := cmp.Or(r.findSampled(ctx, lines), r.findStillPaid(ctx, lines)); err != nil {
 		return err
 	}
-	return cmp.Or(r.findUsedIDs(ctx, lines, known), r.findUndone(ctx, lines, retries), r.lookUpOrigin(ctx, lines), r.compareTexts(ctx, lines))
+	return cmp.Or(r.findUsedIDs(ctx, lines, known), r.findUndone(ctx, lines, retries), r.compareTexts(ctx, lines))
 }
 
 func transfersOf(lines []*line) []client.Transfer {
@@ -162,10 +167,11 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 	var ids []client.ID
 	ask := func() error {
 		known, err := r.bank.transfers.Probe(ctx, ids...)
+		var refused []bank.Attempt
 		for i := range known {
 			r.plan.retries.begun = r.plan.retries.begun || bank.IsUsed(known[i])
 			if cmp.Or(known[i].Other, &known[i].Result).Outcome == client.Aborted {
-				r.plan.doubts.moved.refusedGap = true
+				refused = append(refused, bank.Attempt{First: ids[i]})
 			}
 			if other := known[i].Other; other != nil && other.Transfer.From != 0 {
 				r.plan.unmatched++
@@ -175,7 +181,7 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 			}
 		}
 		ids = ids[:0]
-		return err
+		return cmp.Or(err, r.followGaps(ctx, refused))
 	}
 	for n := range numbers {
 		ids = append(ids, r.batch.ID(n))
@@ -189,7 +195,7 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 }
 
 // idsNeedLookUp reports whether the ids of the lines depend on answers of the bank.
-func (r *Run) idsNeedLookUp() bool { return r.file.HasIDs || r.file.Retries > 0 }
+func (r *Run) idsNeedLookUp() bool { return r.file.HasIDs || r.file.Retries > 0 || r.o.Retry }
 
 // mayGoUnchecked reports whether the lines may be sent without the answer of every cluster. The user
 // of Options.Unchanged vouches that each id has only ever had this content, and the demo has no real
@@ -208,7 +214,7 @@ func (r *Run) lookUpFailed(ctx context.Context, e *exit.Error) error {
 		why = "a new batch starts only if every cluster answers"
 	}
 	if r.o.Unchanged && r.idsNeedLookUp() && e.Code == exit.Unavailable {
-		why = "a file with an id or retry_id column needs every cluster, even with --unchanged"
+		why = "a retry or a file with an id column needs every cluster, even with --unchanged"
 	}
 	e.Err.Message = fmt.Sprintf("nothing was sent, because %s: %s", why, e.Err.Message)
 	if e.Code != exit.Unavailable {
@@ -256,7 +262,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) {
 		return
 	}
 	if known.Other != nil {
-		r.noteChanged(p, known.Other, nil)
+		r.noteChanged(p, known.Other)
 		return
 	}
 	switch known.Result.Outcome {
@@ -267,12 +273,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) {
 		r.summary.AlreadyAborted++
 		t := r.host.Describe(p.withOwnReason(known.Result), p.named)
 		if t.Reason == client.ReasonNoAccount && !p.missing() && p.refusal == nil {
-			t.Detail = "refused earlier, because the line then named an account that did not exist"
-			t.Error.Detail = t.Detail
-			r.plan.corrected = true
-		}
-		if t.Reason == client.ReasonCancelled && p.blank { // see offers.useUp
-			t.Detail = "its id was cancelled. If the line was invalid in an earlier run, correct it in that run's rejected file"
+			t.Detail = "refused earlier, because the line was then invalid or named an account that did not exist"
 			t.Error.Detail = t.Detail
 		}
 		p.refused = &t

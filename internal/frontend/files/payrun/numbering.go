@@ -199,14 +199,14 @@ func (r *Run) tryLineNumbers(ctx context.Context) error {
 	if !r.maybeMigrated(ctx) {
 		return nil
 	}
-	unexplained := r.plan.changed.Count + r.plan.unmatched
+	unexplained := r.plan.unexplained()
 	if err := r.makePlan(ctx, byLineNumber, nil); err != nil || r.plan.lookUpErr != nil || r.plan.matches() {
 		return err
 	}
 	// Neither numbering explains all transfers of the batch: the file was edited. Report the
 	// numbering that explains more.
 	r.host.Tellf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.Name)
-	if r.plan.changed.Count+r.plan.unmatched < unexplained {
+	if r.plan.unexplained() < unexplained {
 		return nil
 	}
 	return r.makePlan(ctx, byPlace, nil)

@@ -77,7 +77,7 @@ func TestNextAttempt(t *testing.T) {
 	for name, want := range map[string]string{
 		"may": "may-again", "may-again": "may-again-2", "may-again-2": "may-again-3", "2026-05": "2026-05-again", "a-against": "a-against-again",
 	} {
-		if got := NextAttempt(name); got != want {
+		if got := nextAttempt(name); got != want {
 			t.Errorf("after %s comes %s, want %s", name, got, want)
 		}
 	}

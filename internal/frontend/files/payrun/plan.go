@@ -38,15 +38,15 @@ type line struct {
 	changed          bool        // an earlier run finished another transfer under this line's id
 	refusedElsewhere bool        // its bank-wide id was refused before this batch began
 
-	// attempt is the one under which a line with a retry id is sent. For another line that an earlier run
-	// has refused, it is as in bank.Chain. Otherwise it is zero.
-	attempt  bank.Attempt
-	blank    bool // as in bank.Chain, for a line without a retry id
-	replaced bool // a retry has paid it with other content, which the line now has
+	// attempt is as in bank.Chain if the line has a retry id or was refused before. Otherwise it is zero.
+	attempt bank.Attempt
+	bar     string // why a refused line must never be retried, or ""
 
-	above bank.PaymentsDigest // of the lines above it; only while the plan is made
-
-	hash bank.LineHash // of its payment, in a file without ids; only while the plan is made
+	// These are set only while the plan is made.
+	paidByOldFile bool                // a rejected file may have paid it, and no --retry has a say in its chain
+	replaced      bool                // a rejected file has paid it with other content, which the line now has
+	through       bank.PaymentsDigest // of the lines up to this one
+	hash          bank.LineHash       // of its payment, in a file without ids
 
 	invalidTerms error  // why the bank would refuse the line's terms in a new transfer
 	writtenDate  string // the effective date before it was converted to the bank's time zone
@@ -86,7 +86,6 @@ type plan struct {
 	last       time.Time        // when an earlier run last got an outcome for a line without a retry id
 	swapped    int              // changed lines that were sent in the opposite direction
 	otherDay   int              // lines that were paid under an earlier reading of their dates
-	corrected  bool             // a line that was refused for a missing account now has both accounts
 	needs9000  bool             // see noteCourseAccounts
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
@@ -114,7 +113,10 @@ type plan struct {
 }
 
 // matches reports whether everything that the batch has sent is in the file.
-func (p *plan) matches() bool { return p.changed.Count == 0 && p.unmatched == 0 }
+func (p *plan) matches() bool { return p.unexplained() == 0 }
+
+// unexplained counts the transfers of the batch that the file does not have in their places.
+func (p *plan) unexplained() int { return p.changed.Count + p.retries.edits.lines.Count + p.unmatched }
 
 // windows groups lines into slices of at most size lines. A slice is valid until the next is yielded.
 func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
@@ -165,15 +167,14 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		}
 		for _, p := range transfers {
 			// These precede the look-up, which may replace the line with its retry.
-			p.above = r.plan.digest
 			r.plan.numbered = r.plan.numbered && p.Founding()
 			r.addToDigest(p)
+			p.through = r.plan.digest
 			r.plan.history.addDate(p.EffectiveDate)
 		}
 		if r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
 			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))
 		}
-		r.plan.doubts.moved.add(transfers, number)
 		checked += len(transfers)
 		transfers = r.withoutZeros(transfers)
 		for _, p := range transfers {
@@ -352,7 +353,7 @@ func (p *line) append(r spool.Record) spool.Record {
 		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named).Bool(p.refusedElsewhere)
 	r = r.Bool(!p.attempt.First.IsZero())
 	if !p.attempt.First.IsZero() {
-		r = r.Text(string(p.attempt.First[:])).Uint(uint64(p.attempt.Number))
+		r = r.Text(string(p.attempt.First[:])).Uint(uint64(p.attempt.Number)).Text(p.bar)
 	}
 	r = r.Bool(t.Note.Metadata[lineIDKey] != "") // an unfinished line of an earlier release goes on without
 	r = r.Bool(!p.finishedAt.IsZero())
@@ -387,8 +388,9 @@ func spooled(s *spool.Spool) iter.Seq2[line, error] {
 			p.refusedElsewhere = f.Bool()
 			if f.Bool() {
 				p.attempt = bank.Attempt{First: client.ID(f.Bytes()), Number: int(f.Uint())}
+				p.bar = f.Text()
 			}
-			if p.isRetry() {
+			if p.isAttempt() {
 				p.retryUnder(p.attempt)
 			}
 			if f.Bool() {

@@ -1,5 +1,7 @@
 package payrun
 
+// This file lists the refused lines in the summary, and in the report that Options.Rejected names.
+
 import (
 	"cmp"
 	"context"
@@ -7,19 +9,22 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
+	"strconv"
 
+	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/files/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/spool"
+	"raftbank/internal/text/workbook"
 )
 
 const (
 	maxListed       = 1000 // lines or ids in one list of the summary
 	maxFirstRefused = 5    // lines in Result.FirstRefused
+
+	reportColumns = "#" + payfile.ReportColumn + " batch status from to #amount currency reference date id reason detail"
 )
 
 // RefusedLine is a line that was refused.
@@ -33,154 +38,138 @@ type RefusedLine struct {
 type refusedLines struct {
 	count  int
 	first  []RefusedLine
-	all    spool.Spool // for --rejected: each payment, why it was refused, and offer.held
-	offers offers
+	barred payfile.Problems // those that cannot be retried, and why
+	report *refusalReport   // nil without Options.Rejected
 }
 
-// noteRefused adds the refused lines of a finished window to the summary.
-func (r *Run) noteRefused(ctx context.Context, window []line) error {
+// refusalReport is a report that is being written.
+type refusalReport struct {
+	file *os.File
+	book *workbook.Writer // nil for CSV
+	rows output.Rows
+}
+
+// noteRefused adds the refused lines of a finished window to the summary and the report.
+func (r *Run) noteRefused(window []line) {
+	all := &r.refused
 	for i := range window {
 		p := &window[i]
 		if p.refused == nil {
 			continue
 		}
-		r.refused.count++
-		if len(r.refused.first) < maxFirstRefused {
-			r.refused.first = append(r.refused.first, RefusedLine{p.Payment, p.refused, !p.finishedAt.IsZero()})
+		all.count++
+		if len(all.first) < maxFirstRefused {
+			all.first = append(all.first, RefusedLine{p.Payment, p.refused, !p.finishedAt.IsZero()})
 		}
 		if len(r.summary.Refused) < maxListed {
 			r.summary.Refused = append(r.summary.Refused, r.listedLine(p, p.why()))
 		}
-		if r.rejected != nil {
-			x := r.refused.offers.make(context.WithoutCancel(ctx), p)
-			offered := p.Payment
-			offered.Retry = x.retry
-			if err := r.refused.all.Add(offered.Append(nil).Text(p.why(), x.held)); err != nil {
-				return err
-			}
+		detail := p.why()
+		if bar := r.barOf(p); bar != "" {
+			all.barred.Add(p.Line, bar)
+			detail += ". It cannot be retried, because " + bar
+		}
+		if all.report != nil {
+			_ = all.report.rows.Write([]string{strconv.Itoa(p.Line), r.batch.Name, "rejected", p.From, p.To, p.Amount.String(), // Close returns the error
+				cmp.Or(string(r.currency(p)), p.Amount.Currencies), p.Reference, p.Date, p.ID, string(p.refused.Reason), detail})
 		}
 	}
-	return nil
+}
+
+// barOf returns why a refused line cannot be retried, or "".
+func (r *Run) barOf(p *line) string {
+	switch {
+	case p.bar != "":
+		return p.bar
+	case p.refused.Reason == client.ReasonCancelled:
+		return barCancelled
+	case p.refused.Reason == client.ReasonIDConflict:
+		return barConflict
+	case r.plan.lookUpErr == nil && !r.plan.retries.allowed:
+		return barUnmarked
+	}
+	return ""
+}
+
+// refusalSteps says what can be done about the refused lines.
+func (r *Run) refusalSteps() (steps []string) {
+	all := &r.refused
+	if n := all.barred.Count; n > 0 {
+		first := all.barred.First[0]
+		steps = append(steps, fmt.Sprintf("--retry cannot pay %s. The first is line %d, because %s", human.Plural(n, "line"), first.Line, first.Text))
+	}
+	switch {
+	case all.barred.Count == all.count:
+		return steps
+	case r.plan.lookUpErr != nil && !r.isPlayMoney():
+		return append(steps, "to see how the refused lines can be paid, wait until every cluster answers, and run: "+r.resumeCommand())
+	}
+	return append(steps, r.retryAdvice(r.waitsForRetries() && r.plan.history.holdBack.timedOut == 0))
 }
 
 func (r *Run) listedLine(p *line, why string) string {
 	return fmt.Sprintf("%s:%d: %s: %s", r.o.Name, p.Line, human.Transfer(p.From, p.To, p.Amount.String()), why)
 }
 
-// why returns the reason for the refusal without the advice to use a new id, because a retry from
-// the file of refused lines gets a new id anyway.
+// why returns the reason for the refusal without the advice to use a new id, because a retry gets a
+// new id anyway.
 func (p *line) why() string {
 	return cmp.Or(p.refused.Error.Detail, p.refused.Detail)
 }
 
-// openRejected creates the file for refused lines before anything is sent, so that a failure to
-// create it is not found too late. A file with content is never replaced, because it may have
-// transfers that were not retried.
-func (r *Run) openRejected() error {
+// openReport creates the report before anything is sent, so that a failure to create it is not found
+// too late. It replaces no other file than a report, or the empty one that a killed run has left.
+func (r *Run) openReport(ctx context.Context) error {
 	name := r.o.Rejected
 	if name == "" {
 		return nil
 	}
-	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() && info.Size() == 0 {
-		_ = os.Remove(name) // left by a run that was killed
+	if isReplaceable(ctx, name) {
+		_ = os.Remove(name) // after a failure, the file cannot be created either
 	}
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return exit.Usagef("%s already exists and may contain transfers that have not been retried; nothing was sent", name).
-			Hint("choose a different file name, or move the existing file")
+		return exit.Usagef("%s already exists, and is not a report of refused lines; nothing was sent", name).
+			Hint("give --rejected another file name. A rejected file of an earlier release may have lines that are still due")
 	case err != nil:
 		return exit.Usagef("%v; nothing was sent", err)
 	}
-	r.rejected = f
-	r.refused.offers.run = r
+	style := output.Style{Format: output.CSV, IsBankAccount: r.o.IsBankAccount}
+	if output.IsWorkbookName(name) {
+		style.Workbook = workbook.NewWriter(file, "rejected")
+	}
+	r.refused.report = &refusalReport{file: file, book: style.Workbook, rows: style.NewRows(file, reportColumns, "")}
 	return nil
 }
 
-// WriteRejected writes the refused lines as a payment file, with the reasons as comments. open is
-// the number of lines without an outcome. Those may have been paid, so they are left out: running
-// the original file again finishes them under their own ids.
-func (r *Run) WriteRejected(open int) error {
-	if r.rejected == nil {
-		return nil
+func isReplaceable(ctx context.Context, name string) bool {
+	info, err := os.Lstat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
 	}
-	if r.refused.count == 0 {
-		return errors.Join(r.rejected.Close(), os.Remove(r.rejected.Name()))
-	}
-	w, header := textLines(r.rejected), payfile.Header
-	if r.file.HasTerms {
-		header = payfile.TermsHeader
-	}
-	made := &r.refused.offers
-	if made.withID > 0 {
-		header += "," + payfile.RetryHeader
-	}
-	if output.IsWorkbookName(r.o.Rejected) {
-		w = sheetLines(r.rejected, header)
-	}
-	printf := w.printf
-	r.introduceRejected(printf, open)
-	// Lines are copied as they are if they mean the same without the rest of the file.
-	asTable := made.withID > 0 || r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven || output.IsWorkbookName(r.o.Rejected)
-	if asTable {
-		printf("%s", header)
-	}
-	r.warnOfRefusedElsewhere(&made.elsewhere)
-	if made.unchecked > 0 {
-		r.host.Warnf(report.WarnUnchecked, "%s has %s only as comments: %v. To write them again, run: %s",
-			r.o.Rejected, human.Plural(made.unchecked, "line"), made.failed, r.resumeCommand())
-	}
-	for fields, err := range r.refused.all.All() {
-		if err != nil {
-			return errors.Join(err, w.close(), r.rejected.Close(), os.Remove(r.rejected.Name()))
-		}
-		p := payfile.ParsePayment(fields)
-		comment, held := fields.Text(), fields.Text()
-		set, text := "", p.Text
-		if p.Set != "" {
-			set = ", set " + p.Set
-		}
-		switch {
-		case made.withID > 0:
-			text = p.RetryRow(r.file.HasTerms)
-		case asTable:
-			text = p.Row()
-		case text == "" || strings.Contains(text, "\n"): // a course file: write only the transfer
-			text = fmt.Sprintf("(%s, %s, %s)", p.From, p.To, strings.TrimSpace(p.Amount.String()+" "+p.Amount.Currencies))
-		}
-		if held != "" {
-			text = "# " + text + "   (" + held + ")"
-		}
-		printf("")
-		if asTable && p.Others != "" {
-			comment += " " + p.Others
-		}
-		printf("# line %d%s: %s", p.Line, set, comment)
-		printf("%s", text)
-	}
-	err := errors.Join(w.close(), r.rejected.Sync(), r.rejected.Close())
+	file, err := os.Open(name)
 	if err != nil {
-		_ = os.Remove(r.rejected.Name()) // a partial file would look complete
+		return false
 	}
-	return err
+	defer func() { _ = file.Close() }()
+	return info.Size() == 0 || payfile.IsReport(ctx, file)
 }
 
-// introduceRejected writes the comments at the top of the file of refused lines.
-func (r *Run) introduceRejected(printf func(string, ...any), open int) {
-	printf("# %s from %s, refused in batch %s.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
-	if r.retriesOutOfOrder() {
-		printf("# %s", OutOfOrderNotice)
+// FinishReport completes the report, or removes it if no line was refused.
+func (r *Run) FinishReport() error {
+	w := r.refused.report
+	if w == nil {
+		return nil
 	}
-	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
-	printf("#   %s", r.host.RejectedCommand())
-	if r.refused.offers.withID > 0 {
-		printf("%s", payfile.RetryNotice)
+	r.refused.report = nil
+	err := w.rows.Close()
+	if w.book != nil {
+		err = cmp.Or(err, w.book.Close())
 	}
-	if r.refused.offers.withoutID > 0 {
-		printf("# Use no other batch name and do not move or delete lines. An earlier copy of this file may have paid them.")
+	err = cmp.Or(err, w.file.Sync(), w.file.Close())
+	if err != nil || r.refused.count == 0 {
+		_ = os.Remove(w.file.Name()) // a partial report would look complete
 	}
-	if open > 0 {
-		printf("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", human.Count(open))
-		printf("#   %s", r.resumeCommand())
-	}
+	return err
 }

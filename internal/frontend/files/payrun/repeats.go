@@ -53,20 +53,17 @@ type repeatGuard struct {
 	lists       []bank.BatchList // the lists to which markRepeats adds the batch
 	namedIsOwed bool             // markRepeats must call MarkNamed
 	paidIsOwed  bool             // the run has yet to call MarkPaid
-	paidEarlier bool             // call MarkPaid even if this run pays nothing
 }
 
 // findRepeats sets up the guard for a plan whose look-ups have succeeded.
 func (r *Run) findRepeats(ctx context.Context) error {
 	o := &r.o
-	// Correcting a line changes the file's digest, so the batch has no markers for the new digest.
-	unrecorded := r.plan.corrected && r.summary.AlreadyCommitted > 0
-	finished := r.plan.done == r.summary.Total && !unrecorded
+	finished := r.plan.done == r.summary.Total
 	exempt := r.isPlayMoney() && (r.plan.open == 0 || o.Again || o.Demo)
 	if finished || exempt {
 		return nil
 	}
-	r.repeats = repeatGuard{markers: r.bank.files.Markers(r.plan.digest), began: o.Now(), paidEarlier: unrecorded}
+	r.repeats = repeatGuard{markers: r.bank.files.Markers(r.plan.digest), began: o.Now()}
 	g := &r.repeats
 	g.shared = o.GlobalIDs || !r.plan.retries.local
 	g.namedIsOwed = r.isChosen() && o.OwnName != "" && r.numbering != byFileID
@@ -108,9 +105,7 @@ func (r *Run) findOtherBatches(ctx context.Context) (listed int, err error) {
 	}
 	g := &r.repeats
 	byPayments, byName := r.bank.files.BatchesOfPayments(r.plan.digest), r.bank.files.BatchesOfName(r.o.OwnName)
-	if !r.plan.doubts.moved.revived { // otherwise the next run would take these payments for the original ones
-		g.lists = append(g.lists, byPayments)
-	}
+	g.lists = append(g.lists, byPayments)
 	if r.o.OwnName != "" {
 		g.lists = append(g.lists, byName)
 	}
@@ -123,6 +118,7 @@ func (r *Run) findOtherBatches(ctx context.Context) (listed int, err error) {
 		return place.Batches, err
 	}
 	switch {
+	case !place.Listed && place.Other.Before(r.plan.retries.started): // a correction restores last month's payments
 	case place.Listed || r.continues():
 		g.overtaken = place.Other
 	case r.isRejectedFile(): // it has the payments of its original if all of those were refused
@@ -206,9 +202,6 @@ func (r *Run) markRepeats(ctx context.Context) error {
 		if err := list.Add(ctx, r.batch, r.numbering.column()); err != nil {
 			return err
 		}
-	}
-	if g.paidEarlier {
-		r.markPaid(ctx, client.Committed)
 	}
 	return r.markFingerprint(ctx)
 }

@@ -10,8 +10,7 @@ import (
 
 // CheckRerun refuses a file that was run before, unless the user named the batch. Resuming cannot
 // be distinguished from paying again: next month's payroll may be this month's with one more line,
-// and only that line would be paid. Options.Rejected is allowed for a file whose lines are all
-// finished, because that pays nothing. Call it after Check.
+// and only that line would be paid. Call it after Check.
 func (r *Run) CheckRerun() error {
 	if err := cmp.Or(r.checkStillPaid(), r.checkAgain(), r.checkChangedIDs()); err != nil {
 		return err
@@ -30,7 +29,7 @@ func (r *Run) CheckRerun() error {
 	if !exempt && r.plan.open > 0 && !r.repeats.named.IsZero() {
 		return r.refuseCopy("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, timeText(r.repeats.named))
 	}
-	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
+	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() {
 		return nil
 	}
 	committed := r.summary.AlreadyCommitted
@@ -69,7 +68,7 @@ func (r *Run) checkAgain() error {
 func (r *Run) refuseFinished(message string) error {
 	first := "to see its result, run: " + r.resumeCommand()
 	if r.summary.AlreadyCommitted < r.summary.Total {
-		first = r.retryAdvice()
+		first = r.retryAdvice(false)
 	}
 	return exit.Usagef("%s", message).Steps(first, "to "+r.payAgain())
 }
@@ -93,7 +92,7 @@ func (r *Run) refuseRemoved() error {
 	if r.onlyRetries() {
 		return exit.Usagef("batch %s has paid %s without a retry_id, which may be in %s too; nothing was sent",
 			r.batch.Name, human.Plural(r.plan.removed, "line"), r.o.Name).
-			Hint("if those were other payments, run: %s", r.host.Command(NextAttempt(r.batch.Name)))
+			Hint("if those were other payments, run: %s", r.host.Command(nextAttempt(r.batch.Name)))
 	}
 	if r.isCasual() {
 		return r.refuseEdited()

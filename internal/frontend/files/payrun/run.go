@@ -3,7 +3,6 @@ package payrun
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"raftbank/client"
@@ -54,8 +53,9 @@ type Host interface {
 	AgainCommand(batch string) string
 	// ReverseCommand returns the command that reverses one payment.
 	ReverseCommand(payment client.ID) string
-	// RejectedCommand returns the command that runs the file of refused lines.
-	RejectedCommand() string
+	// RetryCommand returns the command that runs the same file and batch with --retry, and with
+	// Options.PassTimeouts if that is asked for.
+	RetryCommand(passTimeouts bool) string
 	// RestartAdvice says how to bring back clusters that did not answer. It may be empty.
 	RestartAdvice(clusters ...int) string
 }
@@ -70,12 +70,12 @@ type Options struct {
 	OwnName  string      // the file's default batch name; "": it has none
 	Batch    string      // as BatchName returns it
 
-	BatchGiven       bool // the user chose Batch, and so may run the file again
-	Again            bool // pay the lines even if another batch has
-	Demo             bool // the bank is the demo's, whose tour must leave its files to the user
-	InShell          bool // the command was typed in a shell
-	PayerGiven       bool // the payer came from a flag, not from the file
-	DecimalMarkGiven bool // the decimal mark came from a flag
+	BatchGiven bool // the user chose Batch, and so may run the file again
+	Again      bool // pay the lines even if another batch has
+	Retry      bool // send the refused lines again, as the file now has them
+	Demo       bool // the bank is the demo's, whose tour must leave its files to the user
+	InShell    bool // the command was typed in a shell
+	PayerGiven bool // the payer came from a flag, not from the file
 
 	DryRun       bool
 	GlobalIDs    bool   // the id column has bank-wide ids
@@ -85,7 +85,10 @@ type Options struct {
 	HoldBack     bool   // the file is a history, even without several dates; not with Unordered
 	PassTimeouts bool   // in a history, a line that has timed out withholds no later ones
 	Concurrency  int    // transfers in flight
-	Rejected     string // the file for refused lines; "": none
+	Rejected     string // the file for the report of refused lines; "": none
+
+	// IsBankAccount is as in output.Style, for that report.
+	IsBankAccount func(name string) bool
 
 	// OnLine, if set, receives the outcome of every line, including those of earlier runs.
 	OnLine func(*payfile.Payment, report.Transfer)
@@ -120,7 +123,6 @@ type Run struct {
 	meanwhile int           // sent lines that a concurrent run of the batch had already decided
 	paid      Totals        // what this run has paid
 	denied    *client.Error // the last line that the token did not permit
-	rejected  *os.File      // nil without Options.Rejected
 	refused   refusedLines
 
 	unfinished Unfinished
@@ -136,12 +138,12 @@ func New(file *payfile.Payments, c bank.Client, host Host, summary *report.FileT
 // Close removes the run's temporary files.
 func (r *Run) Close() {
 	r.plan.lines.Close()
-	r.refused.all.Close()
+	_ = r.FinishReport() // it is still open only if nothing was sent
 }
 
 // Begin does what must succeed before the first line is sent. After an error, nothing was sent.
 func (r *Run) Begin(ctx context.Context) error {
-	if err := r.openRejected(); err != nil {
+	if err := r.openReport(ctx); err != nil {
 		return err
 	}
 	err := r.mark(ctx)
@@ -175,6 +177,9 @@ func (r *Run) mark(ctx context.Context) error {
 	if err := r.markRepeats(ctx); err != nil {
 		return err
 	}
+	if err := r.markTaken(ctx); err != nil {
+		return err
+	}
 	return r.markSeen(ctx)
 }
 
@@ -184,12 +189,11 @@ type Result struct {
 	Withheld int  // lines that were not sent, because an earlier one of their accounts may still be paid
 	TimedOut int  // in a history, the refused lines that later ones wait for
 	Refused  int  // lines that this run or an earlier one refused
-	Comments int  // refused lines that the rejected file has only as comments
 	Numbered bool // every line is between numbered accounts
 	// OutOfOrder means that OutOfOrderNotice applies.
 	OutOfOrder bool
-	// WithoutRetryID counts the rejected file's lines whose retries this file will not recognize.
-	WithoutRetryID int
+	// RefusalSteps says what can be done about the refused lines, as for exit.Error.Steps.
+	RefusalSteps []string
 	// Meanwhile counts the lines that another run of the batch decided during this one.
 	Meanwhile int
 	// Paid has the sums of the lines that this run committed, and BatchPaid has the sums of all
@@ -211,7 +215,7 @@ func (r *Run) Result() Result {
 		Withheld:     history.withheld + history.holdBack.earlier.withheld,
 		TimedOut:     history.holdBack.timedOut,
 		Refused:      r.refused.count,
-		Comments:     r.refused.offers.held,
+		RefusalSteps: r.refusalSteps(),
 		Numbered:     r.plan.numbered,
 		OutOfOrder:   r.retriesOutOfOrder(),
 		Meanwhile:    r.meanwhile,
@@ -220,8 +224,6 @@ func (r *Run) Result() Result {
 		FirstRefused: r.refused.first,
 		Unfinished:   r.unfinished,
 		Denied:       r.denied,
-
-		WithoutRetryID: r.refused.offers.withoutID,
 	}
 }
 

@@ -54,9 +54,7 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 		}
 		r.sendLines(ctx, open)
 		r.noteUnfinished(window)
-		if err := r.noteRefused(ctx, window); err != nil {
-			return err
-		}
+		r.noteRefused(window)
 	}
 	return nil
 }
@@ -99,10 +97,13 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 
 // send sends one line. It runs on many goroutines, and changes no shared state.
 func (r *Run) send(ctx context.Context, p *line) client.Result {
-	if p.isRetry() && (p.refusal == nil || p.missing()) {
+	if p.isAttempt() && (p.refusal == nil || p.missing()) {
 		if result, ok := r.useUpEarlier(ctx, p); !ok {
 			return result
 		}
+	}
+	if result, ok := r.useUpInvalid(ctx, p); !ok {
+		return result
 	}
 	switch {
 	case p.missing():
@@ -126,7 +127,7 @@ func (r *Run) record(p *line, result client.Result) {
 	switch {
 	case p.missing():
 		t = r.describeMissing(p, result)
-	case p.refusal != nil:
+	case p.refusal != nil && result.Outcome == client.Aborted:
 		t = p.request().Refused(p.transfer.ID, p.refusal)
 	case result.Outcome != client.Committed || r.o.OnLine != nil:
 		t = r.host.Describe(result, p.named)

@@ -28,7 +28,7 @@ func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Kno
 			use = &client.Result{Outcome: client.Aborted}
 		}
 		switch {
-		case !bank.IsUsed(known[i]) && p.attempt.Number == 0:
+		case !bank.IsUsed(known[i]) && p.attempt.Number == 0, p.isAttempt() && !p.isPaid() && !r.marked.IsZero():
 			unused = append(unused, p)
 		case r.numbering == byGlobalID: // such a batch skips what others have paid
 		case r.marked.IsZero():
