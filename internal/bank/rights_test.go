@@ -32,6 +32,8 @@ var needs = []struct {
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
 		Books.OpenAccountWith Books.ChangeAccount Books.SetTimeZone Books.Close`},
+	{rightRead, true, "TraceID Files.Line Files.PaymentKey Files.Closed"},
+	{rightTransfer, true, "Transfers.ResolveID Transfers.CancelID"},
 	{rightOperate, true, "Books.Reopen"},
 }
 

@@ -91,7 +91,7 @@ func checkBook(ctx context.Context, a *app.App, t *tableArgs, k *importCheck, v 
 	if t.DryRun {
 		v.DryRun, v.Preview, v.Totals = true, k.first, k.totals.List()
 	}
-	k.warn(ctx, warnings)
+	k.warn(warnings)
 	if err := k.imported.Permitted(); err != nil {
 		return exit.Errorf(client.CodeUnauthorised, "%v; nothing was sent", err)
 	}

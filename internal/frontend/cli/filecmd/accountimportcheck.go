@@ -230,10 +230,7 @@ func (k *importCheck) refuseWithoutCurrency(ctx context.Context) error {
 }
 
 // warn prints what may surprise the user.
-func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
-	for _, text := range k.calendar.Warnings(ctx, &k.book.Summary, k.dating) {
-		warnings.add(report.WarnDates, text)
-	}
+func (k *importCheck) warn(warnings fileWarnings) {
 	if note := k.calendar.ZoneNote(k.dating); note != "" {
 		k.app.Notef("%s: %s", warnings.args.File, note)
 	}

@@ -68,7 +68,6 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 		}
 		f.Entries++
 		f.HasBalances = t.layout.index[roleBalance] >= 0
-		t.noteUnusedDates(cells, r.line)
 		t.noteCells(r.line, cells, a.Balance)
 		t.totals.add(a.Balance)
 		key := a.Name

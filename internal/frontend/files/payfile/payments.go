@@ -158,7 +158,7 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		}
 		cells, _ = t.cellsOf(line)
 	}
-	t.noteUnusedDates(cells, line.line)
+	t.noteUnusedDates(cells)
 	p.Line = line.line
 	if p.From != "" {
 		if err := r.readRetryID(&p, line, cells); err != nil {

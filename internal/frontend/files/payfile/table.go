@@ -113,9 +113,9 @@ type Summary struct {
 	Ignored     []Column
 	Skipped     []Problem // the first titles, totals and footers
 	Problems    Problems
-	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
-	// or the user has settled which column has the effective dates.
-	UnusedDates map[string]string
+	// UnusedDate is the oldest date that a file without a header has in no named column. It is empty if
+	// the user has settled which column has the effective dates.
+	UnusedDate struct{ Letter, Day string }
 	// Refusal is set if the user has to name columns. The caller must then not use the entries.
 	Refusal *Refusal
 
@@ -205,7 +205,6 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 // openTable recognises the format of a file and reads it up to its header. Call close afterwards.
 func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summary) (_ *table, err error) {
 	t := &table{kind: k, options: o, summary: s, close: func() {}, hasUnits: k == accountKind}
-	s.UnusedDates = map[string]string{}
 	t.totals.byCurrency = map[string]*big.Int{}
 	t.dates = &dates{given: o.DateOrder, today: o.Today, seen: map[DateOrder]int{}}
 	if o.From != "" {

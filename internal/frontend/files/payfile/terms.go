@@ -106,10 +106,10 @@ func (d *dates) readings(c cell) string {
 // booksToday reports whether the user has said that no column has the effective dates.
 func (t *table) booksToday() bool { return slices.Contains(t.choices, choice{role: roleEffectiveDate}) }
 
-// noteUnusedDates adds an entry's cells to Summary.UnusedDates.
-func (t *table) noteUnusedDates(cells []cell, line int) {
-	l, oldest := t.sheetColumns(), t.summary.UnusedDates
-	if t.layout != nil && l.index[roleEffectiveDate] >= 0 || t.booksToday() {
+// noteUnusedDates adds an entry's cells to Summary.UnusedDate.
+func (t *table) noteUnusedDates(cells []cell) {
+	l, oldest := t.sheetColumns(), &t.summary.UnusedDate
+	if l.header != nil || t.layout != nil && l.index[roleEffectiveDate] >= 0 || t.booksToday() {
 		return
 	}
 	for i, c := range cells {
@@ -117,9 +117,10 @@ func (t *table) noteUnusedDates(cells []cell, line int) {
 		if !unused || !looksLikeDate(c) {
 			continue
 		}
-		letter, days := columnLetter(i), t.dates.readings(c)
-		for day := range strings.FieldsSeq(days) {
-			oldest[letter] = min(cmp.Or(oldest[letter], day), day)
+		for day := range strings.FieldsSeq(t.dates.readings(c)) {
+			if oldest.Day == "" || day < oldest.Day {
+				oldest.Day, oldest.Letter = day, columnLetter(i)
+			}
 		}
 	}
 }

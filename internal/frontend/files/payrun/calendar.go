@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -185,35 +183,4 @@ func (c *Calendar) Mixed(ctx context.Context, d Dating) (_ *payfile.Problem, err
 	}
 	return &payfile.Problem{Line: d.firstUndated, Text: fmt.Sprintf("the file has %s without an effective date, among others that have one: "+
 		"give each its date, or %s to book it today", human.Plural(d.undated, "line"), chart.Today)}, nil
-}
-
-// Warnings returns the columns with past dates that undated lines may belong to.
-func (c *Calendar) Warnings(ctx context.Context, file *payfile.Summary, d Dating) (warnings []string) {
-	if d.undated == 0 {
-		return nil
-	}
-	for _, letter := range slices.Sorted(maps.Keys(file.UnusedDates)) {
-		chart, err := c.Chart(ctx)
-		if err != nil { // advice must not stop a run
-			break
-		}
-		if file.UnusedDates[letter] < chart.Today {
-			warnings = append(warnings, pastDates(file, letter, chart.Today))
-		}
-	}
-	return warnings
-}
-
-func pastDates(file *payfile.Summary, letter, today string) string {
-	return fmt.Sprintf("%s has past dates, but the lines would be booked today, %s. "+
-		"Pass --columns effective_date= to confirm today, or --columns effective_date=%s to book them on those dates", columnName(file, letter), today, letter)
-}
-
-func columnName(file *payfile.Summary, letter string) string {
-	for _, c := range slices.Concat(file.Columns, file.Ignored) {
-		if c.Letter == letter && c.Header != "" {
-			return fmt.Sprintf("column %s (%s)", letter, human.Quote(c.Header))
-		}
-	}
-	return "column " + letter
 }

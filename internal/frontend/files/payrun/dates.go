@@ -106,8 +106,11 @@ func (r *Run) checkDates(ctx context.Context) error {
 			return exit.Usagef("nothing was sent: %s: %v", r.o.Name, problem)
 		}
 	}
-	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
-		r.host.Warnf(report.WarnDates, "%s", warning)
+	if unused := r.file.UnusedDate; unused.Day != "" && r.plan.dating.undated > 0 {
+		chart, err := r.calendar.Chart(ctx) // a failure must not stop the run, since this is only advice
+		if err == nil && unused.Day < chart.Today {
+			r.host.Warnf(report.WarnDates, "%s", pastDates(&r.file.Summary, unused.Letter, chart.Today))
+		}
 	}
 	if note := r.calendar.ZoneNote(r.plan.dating); note != "" {
 		r.host.Notef("%s: %s", r.o.Name, note)
@@ -132,4 +135,18 @@ func termsBeside(t, other *client.Transfer) (text string) {
 		text += " with overdraw"
 	}
 	return text
+}
+
+func pastDates(file *payfile.Summary, letter, today string) string {
+	return fmt.Sprintf("%s has past dates, but the lines would be booked today, %s. "+
+		"Pass --columns effective_date= to confirm today, or --columns effective_date=%s to book them on those dates", columnName(file, letter), today, letter)
+}
+
+func columnName(file *payfile.Summary, letter string) string {
+	for _, c := range slices.Concat(file.Columns, file.Ignored) {
+		if c.Letter == letter && c.Header != "" {
+			return fmt.Sprintf("column %s (%s)", letter, human.Quote(c.Header))
+		}
+	}
+	return "column " + letter
 }
