@@ -133,6 +133,9 @@ type Copy struct {
 // FindCopy searches the samples of the last RepeatDays for the distinct lines of a file that
 // Sampled has found. It changes nothing.
 func (f Files) FindCopy(ctx context.Context, lines []LineHash, now time.Time) (Copy, error) {
+	if err := f.who.needBankWide(rightRead); err != nil {
+		return Copy{}, err
+	}
 	for _, day := range recentDays(now, RepeatDays) {
 		group := func(i int) sampleGroup { return sampleGroup{day, i + 1} }
 		groups, err := f.sortLines(ctx, lines, min(len(lines), sampleLines/2), func(line LineHash, i int) client.ID {

@@ -93,6 +93,9 @@ func (f Files) failedUndosOn(ctx context.Context, lines []Undo, day string) (ope
 
 // RecordFailedUndo opens a record for a payment, unless it has an open one of today.
 func (f Files) RecordFailedUndo(ctx context.Context, line Undo, now time.Time) error {
+	if err := f.who.needBankWide(rightRefund); err != nil {
+		return err
+	}
 	day := markerDay(now)
 	open, places, err := f.failedUndosOn(ctx, []Undo{line}, day)
 	if err != nil {

@@ -32,7 +32,8 @@ var needs = []struct {
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
 		Books.OpenAccountWith Books.ChangeAccount Books.SetTimeZone Books.Close`},
-	{rightRead, true, "TraceID Files.Line Files.PaymentKey Files.Closed"},
+	{rightRead, true, "TraceID Files.Line Files.PaymentKey Files.Closed Files.Sampled Files.FindCopy Files.FindOtherIDs Files.FailedUndos"},
+	{rightRefund, true, "Files.RecordFailedUndo Files.CloseFailedUndo"},
 	{rightTransfer, true, "Transfers.ResolveID Transfers.CancelID"},
 	{rightOperate, true, "Books.Reopen"},
 }
