@@ -1,6 +1,6 @@
 # What a person needs; CI is .ci/run.
 
-.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo bench ci chaos console clients screenshots recording
+.PHONY: build deb test race lint fuzz e2e upgrade compat compat-record planted models demo ci chaos console clients screenshots recording
 
 # The same build flags as in CI, so that both use one build cache.
 GO = . .ci/env && go
@@ -70,9 +70,6 @@ models:
 
 demo:
 	$(GO) run ./cmd/raftbank demo
-
-bench:
-	$(GO) run ./cmd/raftlab bench suite --quick --runs 1
 
 ci:
 	.ci/run

@@ -1,5 +1,2 @@
-// Package bench defines the tables of workloads that are used to compare versions and systems, and
-// compares their results. Package loadtest generates the load and takes the measurements.
-//
-// Read first: Standard, Growth, Compare.
+// Package bench runs the command "raftbank bench", and formats the tables of the labs.
 package bench

@@ -1,7 +1,7 @@
 // Command peers puts the same transfers on raftbank and on systems that people would use instead, one after the other on
 // the same machine, and prints the ratios. Run it in this directory: it builds raftbank from the source around it.
 //
-// It is a module of its own, so that raftbank does not inherit the dependencies of etcd and of the
+// It is a module of its own, so that raftbank does not inherit the dependencies of the
 // PostgreSQL driver. Load, clocks and histograms are those of raftbank's package loadtest: only the
 // target differs.
 //
