@@ -1,7 +1,7 @@
 // Package upgrade tests what this version must do with an older one's bank.
 //
-// TestKept opens data directories that earlier versions have written; it is part of go test ./...
-// The other tests need the tag upgrade, and are of two kinds.
+// The tests of commit times and decimal places are part of go test ./... The others need the tag
+// upgrade, and are of two kinds.
 //
 // Some build the last release of lab/suites/compat/testdata/releases.txt. TestUpgrade upgrades its
 // nine servers one by one under load, and rolls them back. Others pass checkpoints between the two
