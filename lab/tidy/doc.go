@@ -1,6 +1,6 @@
 // Package tidy checks the structure of the repository. It contains only tests.
 //
-// The table in rules_test.go says which packages each package may import, and which must be pure.
+// The lists in rules_test.go give the order in which folders import each other, and the pure packages.
 // The list in allowed_test.go says what frontends may call on the client without package bank.
 // Other rules limit the length of files and pages, require doc comments, and refuse dead links,
 // sleeping tests, duplicate answer types, and if statements that hide an unrelated statement.

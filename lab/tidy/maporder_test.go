@@ -16,8 +16,7 @@ const orderMark = "order does not matter"
 // unless it has orderMark.
 func (t *tree) mapOrder(tt *testing.T) {
 	tt.Helper()
-	ordered := func(dir string) bool { return layers[dir].Pure || layers[dir].Ordered }
-	typed := t.typeCheck(tt, ordered)
+	typed := t.typeCheck(tt, isOrdered)
 	for _, f := range typed.files {
 		t.checkMapIterations(f, typed.info)
 	}

@@ -103,15 +103,14 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 	documents := map[string]string{}
 	all := load(t, root, func(name, text string) { documents[name] = text })
 	for _, dir := range all.dirs {
-		l, known := layers[dir]
-		if !known {
-			all.problems = append(all.problems, dir+": table: say in lab/tidy/rules_test.go what it may import")
+		if height(dir) < 0 {
+			all.problems = append(all.problems, dir+": table: is in none of the folders of lab/tidy/rules_test.go")
 		}
 		documented := false
 		for _, f := range all.files {
 			if f.dir == dir && !f.test {
 				documented = documented || f.Doc != nil && (path.Base(f.path) == "doc.go" || f.Name.Name == "main")
-				all.imports(f, l)
+				all.imports(f)
 				all.docstrings(f)
 			}
 		}
@@ -145,32 +144,32 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 // clock matches what a pure package must not use even if it may import package time for its types.
 var clock = regexp.MustCompile(`^time\.(Now|Since|Until|After|AfterFunc|Sleep|Tick|NewTicker|NewTimer)$`)
 
-// imports checks a file's imports against its layer, and the rules of purity if the layer is pure.
-func (t *tree) imports(f *file, l layer) {
+// imports checks a file's imports against the order of folders, and the rules of purity.
+func (t *tree) imports(f *file) {
 	for _, spec := range f.Imports {
 		name, _ := strconv.Unquote(spec.Path.Value)
 		dir, inside := strings.CutPrefix(name, "raftbank/")
 		first, _, _ := strings.Cut(name, "/")
 		under := func(s string) bool { return name == s || strings.HasPrefix(name, s+"/") }
+		excepted := slices.ContainsFunc(pure[f.dir], func(s string) bool { return strings.HasPrefix(name, s) })
 		switch {
-		case inside && isLab(f.dir):
-		case inside && isLab(dir), inside && !slices.Contains(l.Own, dir):
-			t.reportf(spec.Pos(), "dependency", "%s must not import %s", f.dir, dir)
-		case inside || !l.Pure:
-		case strings.Contains(first, ".") && !slices.ContainsFunc(l.Outside, func(s string) bool { return strings.HasPrefix(name, s) }):
+		case inside && height(dir) > height(f.dir):
+			t.reportf(spec.Pos(), "dependency", "%s must not import %s, which is in a higher folder", f.dir, dir)
+		case !isPure(f.dir) || excepted:
+		case inside && !isPure(dir), strings.Contains(first, "."):
 			t.reportf(spec.Pos(), "dependency", "%s is pure and must not import %s", f.dir, name)
-		case slices.ContainsFunc(impure, under) && !slices.Contains(l.Allow, name):
+		case slices.ContainsFunc(impure, under):
 			t.reportf(spec.Pos(), "purity", "%s is pure and must not import %s", f.dir, name)
 		}
 	}
 	ast.Inspect(f.File, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
-			if l.Pure && clock.MatchString(types.ExprString(n)) {
+			if isPure(f.dir) && clock.MatchString(types.ExprString(n)) {
 				t.reportf(n.Pos(), "purity", "%s is pure and must not read the clock", f.dir)
 			}
 		case *ast.GoStmt, *ast.SelectStmt:
-			if l.Pure {
+			if isPure(f.dir) {
 				t.reportf(n.Pos(), "purity", "%s is pure and must neither start a goroutine nor select", f.dir)
 			}
 		}

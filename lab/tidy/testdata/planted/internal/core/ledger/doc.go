@@ -8,4 +8,5 @@ import (
 	_ "net/http" // want purity
 	_ "raftbank/internal/core/shard"
 	_ "raftbank/internal/server/replica" // want dependency
+	_ "raftbank/internal/support/platform" // want dependency
 )

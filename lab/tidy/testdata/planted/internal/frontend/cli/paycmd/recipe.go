@@ -6,7 +6,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
-	"raftbank/internal/opsclient" // want dependency
+	"raftbank/internal/opsclient"
 )
 
 type canceller[T any] interface {
