@@ -100,6 +100,7 @@ const (
 	CauseOtherBank          Cause = "other_bank"          // the servers have founded a new bank; the client stays unusable
 	CauseMemoryFull         Cause = "memory_full"         // a cluster takes no new accounts or holds until it has more memory
 	CauseQuota              Cause = "quota"               // an id could not be cancelled in time, because of the quota on cancellations
+	CauseDamaged            Cause = "damaged"             // the request needs a damaged block of the history; see raftbank repair
 	CauseHoldNotPlaced      Cause = "hold_not_placed"     // an adjustment has arrived before its hold
 	CauseOvertaken          Cause = "overtaken"           // a change is refused, but an earlier copy may have been applied
 )

@@ -110,6 +110,7 @@ const (
 	CauseOverloaded         = api.CauseOverloaded
 	CauseOldServer          = api.CauseOldServer
 	CauseQuota              = api.CauseQuota
+	CauseDamaged            = api.CauseDamaged
 )
 
 // Statuses of a HoldInfo whose hold was never placed.

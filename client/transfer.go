@@ -179,6 +179,9 @@ func failUnsent(res *Result, t *Transfer, err error) error {
 func (c *Client) fillResult(res *Result, r *session.Result) {
 	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), conn.ReasonOf(r.Reason), conn.CauseOf(r.Cause)
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
+	if res.Outcome == Unknown && res.Cause == CauseDamaged { // Resolve would need the same block
+		res.Hint = "after the repair, repeat the request with the same id"
+	}
 	res.reused = r.Reused
 	res.FailedFast = r.FailedFast
 	if r.Busy != "" {

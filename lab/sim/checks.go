@@ -41,6 +41,7 @@ const (
 	CheckChain        Check = "chain"        // all replicas have the same unbroken hash chain
 	CheckReplay       Check = "replay"       // a checkpoint equals a replay of the log
 	CheckHistory      Check = "history"      // damaged history is repaired correctly
+	CheckReadFirst    Check = "read-first"   // a job reads an old row before a leader's event loop does
 	CheckLeader       Check = "leader"       // a term has at most one leader
 	CheckLog          Check = "log"          // committed entries never change
 	CheckModel        Check = "model"        // the ledger agrees with the reference model
@@ -61,7 +62,7 @@ func Checks() []Check {
 		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckBooks,
 		CheckCards, CheckCaps,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
-		CheckHistory, CheckPanic, CheckLoss,
+		CheckHistory, CheckReadFirst, CheckPanic, CheckLoss,
 	}
 }
 

@@ -87,6 +87,7 @@ type disk struct {
 	damages                 []*damage
 	// historyDamaged says that damageFile has struck a history file, which the server can repair.
 	historyDamaged bool
+	lost           lostRange // see lostblock.go
 	// misread makes the next read of a whole log segment return a wrong sector. didMisread records
 	// that this has happened to the current process.
 	misread, didMisread bool

@@ -49,7 +49,7 @@ func (f *file) ReadAt(p []byte, off int64) (int, error) {
 		f.disk.countFault(faultRead)
 		return 0, pathError("read", f.name, errIO)
 	}
-	if !f.node.readable(off, len(p)) {
+	if !f.node.readable(off, len(p)) || f.disk.lost.overlaps(f.node, off, len(p)) {
 		return 0, pathError("read", f.name, syscall.EIO)
 	}
 	if off >= int64(len(f.node.data)) {

@@ -126,7 +126,7 @@
 //	Processes       server.go, clientproc.go
 //	Environment     network.go, disk.go, diskfile.go, store.go, clocks.go
 //	Faults          faults.go (the list), nemesis*.go, linger.go, install.go, slow*.go
-//	Damaged data    diskdamage.go, lastblock.go, loss.go
+//	Damaged data    diskdamage.go, lastblock.go, lostblock.go, loss.go
 //	Faulty clients  liar.go, garbage.go
 //	Operations      replace.go, returned.go, levels.go (upgrades)
 //	Workload        workload*.go, clerks.go, and a file per feature, such as refunds.go

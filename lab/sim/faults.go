@@ -78,6 +78,7 @@ const (
 	faultAimed      fault = "at-split"       // a failure at the worst moment of a split
 	faultBackups    fault = "backups"        // frequent backups under load
 	faultRot        fault = "rot"            // ageing disks
+	faultLostBlock  fault = "lost-block"     // the same block fails on all disks of a cluster
 	faultSums       fault = "sums"           // damaged or outdated derived files
 	faultSlowJobs   fault = "slow-jobs"      // queries over a long history
 	faultKeyFiles   fault = "key-files"      // a key rotation that has reached only some servers
@@ -162,6 +163,7 @@ func Faults() []FaultInfo {
 		{string(faultAimed), "with --splits: faults hit the parent and the new servers at the critical moments of a split", false},
 		{string(faultBackups), "only if named: a backup begins every 400 ms, and some do not mark their cuts", false},
 		{string(faultRot), "with --rot, or if named: different blocks of the history are damaged on all replicas", false},
+		{string(faultLostBlock), "only if named, and implies --rot: one block of the history is unreadable on all replicas for up to 8 s", false},
 		{string(faultSums), "with --books: the stored sums for reports are damaged, mixed up or outdated, on any server", false},
 		{string(faultSlowJobs), "only if named: some jobs take 0.5 to 16 s, or hang in one read of the history or the search index", false},
 		{string(faultKeyFiles), "only if named: the list of revocations fills up, and servers start with new and old key files", false},

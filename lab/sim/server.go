@@ -91,7 +91,8 @@ type process struct {
 	store          *store.Store
 	intake         *store.Intake // receives a checkpoint that is fetched from a peer
 	machine        *replica.Replica
-	servingSinceUs int64 // when machine became non-nil
+	readWatch      *readWatch // of machine
+	servingSinceUs int64      // when machine became non-nil
 	// fatalDamage is disk damage that must make this process refuse to start, or nil.
 	fatalDamage *damage
 	partFrom    *server // the sender of the latest checkpoint part
@@ -305,7 +306,9 @@ func (s *server) resumeLoop() {
 	}
 	if s.waiting {
 		syncs := s.slowLogSyncs()
-		if err := s.deliverInputs(); err != nil {
+		var err error
+		s.inEventLoop(func() { err = s.deliverInputs() })
+		if err != nil {
 			s.exit(err)
 			return
 		}
@@ -363,7 +366,9 @@ func (s *server) watchProbeReplies(inputs []input) {
 func (s *server) runSteps() {
 	s.waiting = false
 	for s.up && !s.waiting && !s.writing && !s.w.stopped {
-		step, err := s.eventLoop.Next(s.readClocks())
+		var step eventloop.Step
+		var err error
+		s.inEventLoop(func() { step, err = s.eventLoop.Next(s.readClocks()) })
 		s.saveClock()
 		if err != nil {
 			s.exit(err)
@@ -395,6 +400,7 @@ func (s *server) carryOut(step *eventloop.Step) error {
 			return datadir.Explain(datadir.ErrDamaged, "%s", s.eventLoop.Repairs().Text)
 		}
 		s.waiting = true
+		s.noteIfIdle()
 		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.finishedWorkers) > 0 {
 			s.wake()
 		}
@@ -486,6 +492,7 @@ func (s *server) noteServing() {
 		s.servingSinceUs = s.w.now
 	}
 	s.machine, s.intake = s.eventLoop.Replica(), s.eventLoop.Intake()
+	s.watchReads()
 	if alarm := s.machine.Group.Alarm(); alarm != "" {
 		s.checkAlarm(alarm)
 	}

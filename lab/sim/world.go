@@ -135,7 +135,7 @@ func Run(o Options, trace io.Writer) *Report {
 	if o.Choose {
 		o = o.chosen()
 	}
-	o.Rot = o.Rot || slices.Contains(o.Faults, string(faultRot))
+	o.Rot = o.Rot || slices.Contains(o.Faults, string(faultRot)) || slices.Contains(o.Faults, string(faultLostBlock))
 	o.Pack = o.Pack || o.Rot
 	w := newWorld(o, drawPlan(o, newRandom(o.Seed, "plan")), trace)
 	w.build()
@@ -189,6 +189,7 @@ func (w *world) build() {
 	w.planBriefJumps()
 	w.planGrowth()
 	w.planRot()
+	w.planLostBlocks()
 	w.planSumsFault()
 	w.nemesis.planLastBlock()
 }

@@ -60,6 +60,7 @@ var causes = [...]api.Cause{
 	route.CauseOtherBank:          api.CauseOtherBank,
 	route.CauseMemoryFull:         api.CauseMemoryFull,
 	route.CauseQuota:              api.CauseQuota,
+	route.CauseDamaged:            api.CauseDamaged,
 }
 
 // Unavailable returns the error, with a hint, for a request that a cluster or a server did not

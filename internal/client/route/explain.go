@@ -22,6 +22,7 @@ const (
 	CauseMemoryFull               // the leader takes no new accounts or holds
 	CauseOtherBank                // the servers have founded a new bank
 	CauseQuota                    // a cancellation waited for the leader's quota
+	CauseDamaged                  // the request needs a damaged block of the history
 )
 
 // NotAuthorised begins the messages for CauseUnauthorised.

@@ -9,6 +9,9 @@ import (
 
 // blame returns the cluster that kept an operation other than a transfer from ending, and why.
 func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
+	if o.damage.explains(e.now) {
+		return o.damage.blame()
+	}
 	if c := e.quotaAwaitedBy(o); c != nil {
 		return c.id, route.CauseQuota, fmt.Sprintf("the id is not cancelled yet, because the quota of %s on cancellations is used up", c.id)
 	}
@@ -38,6 +41,9 @@ func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
 func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 	if r := t.forbidden; r != nil {
 		return r.Shard, r.Cause, r.Detail
+	}
+	if t.damage.explains(e.now) {
+		return t.damage.blame()
 	}
 	participants := t.coord.Participants()
 	for _, id := range participants {

@@ -124,6 +124,7 @@ type op struct {
 	ownCallTo *cluster
 	lookup    *lookup // set if it is a lookup
 	items     []*item // every item that was queued, except those of transfers
+	damage    *damage // unused with opTransfer
 }
 
 // New returns an engine without connections.

@@ -122,13 +122,15 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 	return func(yield func([]*item) bool) {
 		for len(items) > 0 {
 			n := min(size, len(items))
+			if i := slices.IndexFunc(items[:n], func(it *item) bool { return it.alone }); i >= 0 {
+				n = max(i, 1)
+			}
 			if kind.carriesTransfers() {
 				records, level := 0, items[0].transfer.coord.Level()
 				for i, it := range items[:n] {
 					c := &it.transfer.coord
 					records += len(c.Operation())
-					apart := i > 0 && (it.alone || items[0].alone)
-					if records > wire.MaxBatch || c.Level() != level || apart {
+					if records > wire.MaxBatch || c.Level() != level {
 						n = i
 						break
 					}

@@ -79,6 +79,9 @@ func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
 	for i := range reply.Results {
 		res := &reply.Results[i]
 		it := r.take(res.Item)
+		if it != nil && res.Code == ledger.ResultDefer && res.Reason == ledger.ReasonNone && reply.Text != "" {
+			e.noteDamage(it, reply.Text)
+		}
 		switch {
 		case it == nil || it.over():
 		case r.kind == itemStatus:
@@ -249,6 +252,9 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		return
 	}
 	if reply.Status == wire.StatusBusy && r.kind.isQuery() {
+		if reply.MetDamage() {
+			e.isolateDamage(r, reply)
+		}
 		e.retryQuery(r, reply)
 		return
 	}

@@ -58,6 +58,14 @@ func (s *State) Renew(a *Archive) {
 	}
 }
 
+// Uncache makes an idle Archive of this State read its rows from the disk again. It then finds any
+// damage that has begun since it last read them.
+func (s *State) Uncache(a *Archive) {
+	if h, onDisk := s.history.(DiskHistory); onDisk {
+		h.Uncache(a.rows.history)
+	}
+}
+
 // Shard returns the shard whose rows these are.
 func (a *Archive) Shard() shard.ID { return a.rows.shard }
 

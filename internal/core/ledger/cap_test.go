@@ -162,7 +162,7 @@ func TestMalformedCapChangesHaveNoEffect(t *testing.T) {
 		changes = append(changes, valid[:n])
 	}
 	for _, c := range changes {
-		m.PrereadChange(c)
+		m.Prefetch().Change(c)
 		require.Equal(t, ResultNoEffect, m.do(changeCommand(c)).Code, "%x", c)
 	}
 }

@@ -58,14 +58,27 @@ func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonNoAccount}
 	}
-	// Skip this shard's own accounts. Only for those can the settings index be ahead of the history
-	// after a crash.
-	if home, _ := s.placement.table.Shard(a); home == s.shard || s.Version() == shard.FirstVersion {
+	if !s.mayHaveInherited(a) {
 		return Result{Code: ResultChanged, Account: a}
 	}
 	s.settings.Complete()
+	if newest := s.newestMetadata(a, through); newest != 0 {
+		s.eraseMetadataAt(a, newest)
+	}
+	return Result{Code: ResultChanged, Account: a}
+}
+
+// mayHaveInherited reports whether a split may have left a copy of an account's settings here. Only
+// for this shard's own accounts can the settings index be ahead of the history after a crash.
+func (s *State) mayHaveInherited(a shard.Account) bool {
+	home, _ := s.placement.table.Shard(a)
+	return home != s.shard && s.Version() != shard.FirstVersion
+}
+
+// newestMetadata returns the position of the newest RowSet up to a version that has replaced an
+// account's metadata, or 0. The settings index must be complete.
+func (s *State) newestMetadata(a shard.Account, through uint32) (newest uint64) {
 	var row Row
-	newest := uint64(0)
 	for key := (SettingsKey{a, 1}); key.Version <= through; key.Version++ {
 		position, ok := s.settings.Get(key)
 		if !ok {
@@ -76,10 +89,7 @@ func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 			newest = position
 		}
 	}
-	if newest != 0 {
-		s.eraseMetadataAt(a, newest)
-	}
-	return Result{Code: ResultChanged, Account: a}
+	return newest
 }
 
 // writeSettings gives an account its next version. text has the records of the new metadata.

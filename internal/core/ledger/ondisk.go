@@ -15,6 +15,8 @@ type DiskHistory interface {
 	// Renew brings a snapshot up to date, which is much cheaper than taking a new one. No goroutine
 	// may be reading it.
 	Renew(snapshot History)
+	// Uncache empties the cache of a snapshot. No goroutine may be reading it.
+	Uncache(snapshot History)
 }
 
 // DiskIndex is an Index whose older ids are on disk.
@@ -68,14 +70,16 @@ func (s *State) MayBeOld(id TransferID, cachedRows uint64) bool {
 	return at.Search != nil || at.Found && at.Position+cachedRows < s.firstInMemory()
 }
 
-// NeedsDisk reports whether some of what Prefetch.ID wants is not in memory. Unlike MayBeOld, it
-// does not rely on the page cache, and it includes the id's earlier rows, such as its vote.
-func (s *State) NeedsDisk(id TransferID) bool {
+// KnowsInMemory is the part of Knows that needs no disk. known is valid only if sure is set.
+func (s *State) KnowsInMemory(id TransferID) (known, sure bool) {
 	at := s.locate(id)
-	if !at.Found {
-		return at.Search != nil
-	}
-	return at.Position < s.firstInMemory() || !s.InMemory(func() { s.readDetails(at.Position) })
+	return at.Found, at.Search == nil
+}
+
+// Intercept replaces the State's history and index with wrappers of them. The simulator uses it to
+// watch the reads. It must be called before the first Archive is taken.
+func (s *State) Intercept(wrap func(History, Index) (History, Index)) {
+	s.history, s.ids = wrap(s.history, s.ids)
 }
 
 // ScreenOperations yields the operations among some records that may need old rows, each with its
@@ -117,7 +121,12 @@ type needsDisk struct{}
 
 // WithPrefetched calls read, during which the State takes from p whatever it has, and everything
 // else from the disk. So p makes no difference to what read sees. read must not apply an entry.
+// p may be nil.
 func (s *State) WithPrefetched(p *Prefetch, read func()) {
+	if p == nil {
+		read()
+		return
+	}
 	for position := range p.erasures.Rows {
 		if row := p.rows[position]; row != nil {
 			EraseRow(row.Record[:])

@@ -20,7 +20,8 @@ type Prefetch struct {
 	state    *State
 	erasures *ErasureWatch
 	// reads get the State of an Archive, which has no accounts, holds or prepared transfers.
-	reads []func(*State)
+	reads    []func(*State)
+	searches bool // one of them looks up an id on disk
 
 	rows     map[uint64]*Row
 	ids      map[TransferID]Location // of the ids that needed a Search, with its result
@@ -59,6 +60,7 @@ func (p *Prefetch) ID(id TransferID) { p.lookUp(id, func(*State, *Row) {}) }
 // lookUp is ID, but also passes the id's newest row to found, if there is one.
 func (p *Prefetch) lookUp(id TransferID, found func(*State, *Row)) {
 	at := p.state.locate(id)
+	p.searches = p.searches || at.Search != nil
 	p.want(func(s *State) {
 		if at.Search != nil {
 			at.Position, at.Found = at.Search(s.history.(recordedHistory).History)
@@ -149,6 +151,22 @@ func (p *Prefetch) Closing(number uint32, from ClosingPlace, n int) {
 			}
 		})
 	}
+}
+
+// NeedsDisk reports whether some of what is wanted is not in memory. It belongs to step 1.
+func (p *Prefetch) NeedsDisk() bool {
+	if p.searches {
+		return true
+	}
+	s := p.state
+	cached := s.actors.read
+	defer func() { s.actors.read = cached }()
+	s.actors.read = nil // a cached actor may be evicted before it is needed
+	return !s.InMemory(func() {
+		for _, read := range p.reads {
+			read(s)
+		}
+	})
 }
 
 // Run reads what is wanted, from an Archive that is no older than step 1. It fails as

@@ -6,30 +6,26 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// The methods in this file read the old rows that applying an item would read, and change nothing.
-// They fail as History.Read does, so a leader can avoid proposing an item that needs a damaged
-// block.
+// The methods in this file want the old rows that applying an item would read. A leader reads them
+// first, so that it proposes no item that needs a damaged block.
 
-// PrereadID reads the outcome and the text of an id.
-func (s *State) PrereadID(id TransferID) {
-	if o, known := s.Lookup(id); known {
-		s.operationAt(o.VotePos)
+// Operation wants what applying an operation reads under the operation's own id.
+func (p *Prefetch) Operation(op Operation) {
+	if op.ChangesHold() && p.state.holds.find(op.ID()) != 0 {
+		return // an open hold is in memory
+	}
+	p.ID(op.ID())
+}
+
+// Refunded wants what applying an operation reads about the payment that it refunds, if any.
+func (p *Prefetch) Refunded(op Operation) {
+	if payment, ok := op.RefundOf(); ok && p.state.keepsLeg(op) {
+		p.Refunds(payment)
 	}
 }
 
-// PrereadOperation reads what applying an operation needs.
-func (s *State) PrereadOperation(op Operation) {
-	if _, open := s.Hold(op.ID()); open && op.ChangesHold() {
-		return
-	}
-	s.PrereadID(op.ID())
-	if _, refund := op.RefundOf(); refund {
-		s.TallyFor(op)
-	}
-}
-
-// PrereadChange reads what applying a change needs.
-func (s *State) PrereadChange(c Change) {
+// Change wants what applying a change reads.
+func (p *Prefetch) Change(c Change) {
 	c = c.WithoutCap()
 	r := codec.NewReader(c)
 	r.Byte() // the kind
@@ -37,33 +33,33 @@ func (s *State) PrereadChange(c Change) {
 	case ChangeErase:
 		var id TransferID
 		r.Fill(id[:])
-		s.PrereadID(id)
+		p.lookUp(id, func(s *State, newest *Row) { s.operationAt(s.firstRow(newest).Position) })
+	case ChangeRefuse:
+		id, _, _ := c.Refused()
+		p.ID(id)
 	case ChangeOpen, ChangeOpenWithMetadata:
 		name, _, _ := c.Opens()
-		if slot := s.accounts.FindName(name); slot != accounts.NoSlot {
-			s.Rows(s.accounts.Identity(slot).OpenedRow, 1)
+		if slot := p.state.accounts.FindName(name); slot != accounts.NoSlot {
+			position := p.state.accounts.Identity(slot).OpenedRow
+			p.want(func(s *State) { s.Rows(position, 1) })
 		}
 	case ChangeSetWithMetadata:
-		slot := s.accounts.Find(shard.Account(r.Uint64()), 0)
-		if slot == accounts.NoSlot {
-			return
-		}
-		if position, ok := s.accounts.MetadataRow(slot); ok {
-			s.operationAt(position)
-		}
+		p.Metadata(shard.Account(r.Uint64()))
 	case ChangeEraseMetadata:
-		s.prereadSettings(shard.Account(r.Uint64()))
+		p.inheritedMetadata(shard.Account(r.Uint64()), r.Uint32())
 	}
 }
 
-// prereadSettings reads all versions of an account's settings.
-func (s *State) prereadSettings(a shard.Account) {
-	s.settings.Complete()
-	for key := (SettingsKey{a, 1}); ; key.Version++ {
-		position, ok := s.settings.Get(key)
-		if !ok {
-			return
-		}
-		s.operationAt(position)
+// inheritedMetadata wants what applying EraseMetadata reads. Unlike the other methods, it can read
+// rows itself, as applying would: only the State's goroutine can complete the index of settings.
+func (p *Prefetch) inheritedMetadata(a shard.Account, through uint32) {
+	if !p.state.mayHaveInherited(a) {
+		return
 	}
+	p.state.settings.Complete()
+	p.want(func(s *State) {
+		if position := s.newestMetadata(a, through); position != 0 {
+			s.operationAt(position)
+		}
+	})
 }

@@ -32,6 +32,7 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 	payment := Operation{transfer{id: 1, from: 1, to: 2, amount: 10}.record()}.WithText("private")
 	hold := Transfer{ID: testID(4), Debit: 1, Credit: 2, Amount: Units(1), UserData: MaxHoldEnd, Kind: KindHold}
 	release := Transfer{ID: hold.ID, Debit: 1, Kind: KindRelease}
+	plain := transfer{id: 5, from: 1, to: 2, amount: 1}.record()
 	transfer := func(op ...Record) Command { return Command{Kind: CmdTransfer, Records: op} }
 	change := func(c Change) Command { return Command{Kind: CmdChange, Changes: []Change{c}} }
 	for i, step := range []struct {
@@ -46,6 +47,10 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 		{transfer(release.Record()), false},
 		{transfer(release.Record()), true},
 		{change(EraseText(payment.ID())), true},
+		{transfer(plain), false},
+		{change(RefuseID(testID(6), ReasonNoAccount)), false},
+		{change(RefuseID(testID(6), ReasonNoAccount)), true},
+		{change(EraseText(plain.ID())), true},
 		{change(Opening{Name: "ann"}.Change()), false},
 		{change(Opening{Name: "ann"}.Change()), true},
 		{change(Settings{Account: 1, SetsMetadata: true, Metadata: "a"}.Change()), false},
@@ -54,11 +59,14 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 		// Record the rows that the preread touches.
 		preread := map[uint64]bool{}
 		h.used = preread
+		p := m.Prefetch()
 		if step.command.Kind == CmdChange {
-			m.PrereadChange(step.command.Changes[0])
+			p.Change(step.command.Changes[0])
 		} else {
-			m.PrereadOperation(step.command.Records)
+			p.Operation(step.command.Records)
+			p.Refunded(step.command.Records)
 		}
+		p.Run(m.Archive())
 		reads := len(preread) > 0
 		require.Equal(t, step.reads, reads, "step %d", i)
 

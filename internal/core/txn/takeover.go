@@ -23,6 +23,9 @@ func (p *Participant) beginTakeover() []ledger.TransferID {
 	return p.takeover.unread
 }
 
+// TakingOver reports whether some prepared transfers are still unread.
+func (p *Participant) TakingOver() bool { return len(p.takeover.unread) > 0 }
+
 // loadNext reads up to n of the unread transfers.
 func (p *Participant) loadNext(n int) {
 	ids := p.takeover.unread

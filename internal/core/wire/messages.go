@@ -494,7 +494,7 @@ type Reply struct {
 	Request   uint64
 	Status    Status
 	Leader    shard.ServerID // with StatusNotLeader: the leader, or 0 if unknown
-	Text      string         // with StatusOK for transfers: why items were dropped, if that is a full disk
+	Text      string         // with StatusOK: why items got DEFER, if that is a full disk or damage
 	Committed []Run          // for a TransferRequest: ascending, disjoint and not empty
 	Voted     []Run          // for a PrepareRequest, in the same form: the items that are prepared
 	Results   []Result

@@ -60,7 +60,7 @@ func (s *agedSite) wantRepair(target *repairer.Target) {
 	s.t.Helper()
 	s.until("the backup has repaired server 1", func() bool {
 		require.NoError(s.t, target.Repair(s.t.Context()))
-		return target.Blocks > 0 && s.nodes[1].serves() && !s.nodes[1].server.repairs.Known()
+		return target.Blocks > 0 && s.nodes[1].serves() && len(s.nodes[1].server.repairs.Damage()) == 0
 	})
 	s.checkBank()
 	s.wantRows()
@@ -74,7 +74,8 @@ func TestBackupRepairsALostBlock(t *testing.T) {
 			for _, id := range s.servers(1) {
 				s.damageRow(id, s.rowOf(21))
 			}
-			s.erase(21)
+			s.eraseUnread(21)
+			s.wantStalled(1)
 		},
 		"unable to start": func(s *agedSite) {
 			s.propose(agedPayment(200)) // the replay reads its row

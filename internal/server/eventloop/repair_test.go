@@ -67,8 +67,8 @@ func (s *agedSite) ask(n *node, m wire.Message) *wire.Reply {
 	return s.reply
 }
 
-// propose puts transfers into one entry without looking up their ids first, as a leader does if few
-// of them are old.
+// propose puts transfers into one entry without reading their old rows first. That is what the
+// replicas see if a block is damaged just after the leader has read it.
 func (s *agedSite) propose(records []ledger.Record) {
 	s.commit(ledger.Command{Kind: ledger.CmdTransfer, Records: records})
 }
@@ -141,12 +141,20 @@ func (s *agedSite) wantStalled(ids ...shard.ServerID) {
 
 // erase erases the texts of payments in one entry, and in the expected rows.
 func (s *agedSite) erase(payments ...int) *wire.Reply {
-	m := &wire.ChangeRequest{}
+	return s.ask(s.leader(1), &wire.ChangeRequest{Changes: s.erasures(payments)})
+}
+
+// eraseUnread is to erase what propose is to a request.
+func (s *agedSite) eraseUnread(payments ...int) {
+	s.commit(ledger.Command{Kind: ledger.CmdChange, Changes: s.erasures(payments)})
+}
+
+func (s *agedSite) erasures(payments []int) (changes []ledger.Change) {
 	for _, n := range payments {
-		m.Changes = append(m.Changes, ledger.EraseText(agedPayment(n).ID()))
+		changes = append(changes, ledger.EraseText(agedPayment(n).ID()))
 		ledger.EraseRow(s.rows[(s.rowOf(n)+1)*ledger.RowSize:])
 	}
-	return s.ask(s.leader(1), m)
+	return changes
 }
 
 func dropRepairs(_, _ shard.ServerID, m wire.Message) bool { return repair.IsMessage(m) }
@@ -162,7 +170,6 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 		&wire.QueryRequest{Kind: query.Events.Number, Cursor: "0", Limit: 100},
 		&wire.QueryRequest{Kind: query.Related.Number, Strong: true, Text: `{"accounts":[21]}`},
 		&wire.StatusRequest{IDs: []ledger.TransferID{agedPayment(100).ID(), id}},
-		&wire.InquireRequest{Items: []wire.Inquiry{{ID: id}}},
 		&wire.CancelRequest{IDs: []ledger.TransferID{id}},
 	} {
 		t.Logf("%T %+v", m, m)
@@ -209,7 +216,9 @@ func TestErasureMeetsDamageOnAllServers(t *testing.T) {
 		s.damageRow(id, s.rowOf(20*int(id)))
 	}
 	s.drop = dropRepairs
-	s.wantReply(s.erase(20, 40, 60), wire.StatusLost, "are damaged")
+	leader := s.leader(1).id
+	s.eraseUnread(20, 40, 60)
+	s.wantStalled(leader)
 	s.tick(60)
 	s.drop = nil
 	s.until("all have repaired a block", func() bool {
@@ -232,8 +241,8 @@ func TestHalfAppliedEntryPaysOnce(t *testing.T) {
 	}
 }
 
-// The answer to an old PREPARE reads the vote's actor while the event loop takes back a worker.
-func TestServerResumesAfterDamageInTheAnswerOfAJob(t *testing.T) {
+// The answer to an old PREPARE needs the vote's actor, although the outcome is in another block.
+func TestOldPrepareNeedsItsVote(t *testing.T) {
 	s, op := newSiteWithOldVote(t)
 	voteRow := s.lead.state().RowsOf(op.ID())[0].Position
 	prepare := func() wire.Message {
@@ -250,11 +259,11 @@ func TestServerResumesAfterDamageInTheAnswerOfAJob(t *testing.T) {
 	s.tick(20)
 
 	s.damageRow(s.lead.id, voteRow)
-	s.request(prepare())
-	require.True(t, s.lead.server.Repairs().Stalled)
+	s.wantReply(s.request(prepare()), wire.StatusOK, "raftbank repair")
+	require.Equal(t, []wire.Result{{Code: ledger.ResultDefer}}, s.results())
+	require.False(t, s.lead.server.Repairs().Stalled)
 
 	s.damageRow(s.lead.id, voteRow) // the bit flips back
-	s.until("the server leads again", func() bool { return s.leader(1) != nil })
 	s.request(prepare())
 	require.Len(t, s.results(), 1)
 	require.Equal(t, ledger.Committed, s.results()[0].State)
@@ -324,7 +333,7 @@ func TestPaymentsContinueBesideALostBlock(t *testing.T) {
 func TestSingleServerNamesTheRowsThatItCannotApplyWithout(t *testing.T) {
 	s := newAgedSite(t, agedOptions{servers: 1})
 	s.damageRow(1, s.rowOf(20))
-	s.erase(20)
+	s.eraseUnread(20)
 	s.wantStatusText(1, "has paused: rows 31 to 61")
 	s.wantStatusText(1, "raftbank repair")
 	s.damageRow(1, s.rowOf(20)) // the bit flips back

@@ -72,9 +72,6 @@ func (r *repairs) flush(to *raftgroup.Output) {
 	to.Fail(out.Fatal)
 }
 
-// Known implements replica.Damage.
-func (r *repairs) Known() bool { return len(r.Damage()) > 0 }
-
 // Cause implements replica.Damage.
 func (r *repairs) Cause(recovered any) error {
 	if damage, ok := store.AsHistoryDamage(recovered); ok {

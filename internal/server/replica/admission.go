@@ -16,6 +16,8 @@ type transferRequest struct {
 	tickets wire.Tickets
 	again   bool // the client may have sent the request before
 	split   bool // as in waiter
+	// unchecked has the items whose rights could not be checked, because of damaged blocks.
+	unchecked prereads
 }
 
 // transferItem is one operation of a TRANSFER or a PREPARE.
@@ -45,7 +47,6 @@ func itemsOf(cmd *ledger.Command) iter.Seq[transferItem] {
 type admission struct {
 	transferRequest
 	r       *Replica
-	damaged bool
 	records []ledger.Record
 	digests []ledger.Digest
 	waiters []waiter
@@ -54,21 +55,22 @@ type admission struct {
 }
 
 func (r *Replica) newAdmission(request transferRequest) admission {
-	return admission{transferRequest: request, r: r, damaged: r.damaged(), disk: r.newDiskAdmission()}
+	return admission{transferRequest: request, r: r, disk: r.newDiskAdmission()}
 }
 
 // add answers an item if it needs no log entry or cannot have one yet, and collects it otherwise.
 func (a *admission) add(it transferItem) {
 	r, op := a.r, it.op
 	w := oneWaiter(a.call, it.number)
+	if cause := a.unchecked.failure(it.number); cause != nil {
+		r.delayItem(a.call, it.number, cause, ledger.ReasonNone)
+		return
+	}
 	if r.answeredAtOnce(op, it.digest, w, a.again) {
 		return
 	}
 	w.tickets = a.tickets
 	if w.tickets != nil && r.refusedAsStale(op, &w) {
-		return
-	}
-	if a.damaged && r.delayItem(w, func() { r.state.PrereadOperation(op) }) {
 		return
 	}
 	if !a.disk.admit(it.number, op) {

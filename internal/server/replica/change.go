@@ -38,22 +38,28 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d changes in one request: must be 1 to %d", len(m.Changes), maxChanges))
 		return
 	}
-	if !r.leading(c) || !r.initialized(c) || !r.atLevel(c, level) || !r.hasCapacity(c, 0) || opens && !r.hasDiskSpace(c) {
-		return
-	}
-	if revokes && (r.Group.Time() == 0 || !r.Group.OwnTermApplied()) {
-		r.busy(c, "the new leader does not know the time and the format level yet")
-		return
-	}
-	if refused != nil && !r.mayCancel(c, refused) {
-		return
-	}
-	if r.damaged() {
-		for _, change := range m.Changes {
-			r.state.PrereadChange(change)
+	admitted := func() bool {
+		if !r.leading(c) || !r.initialized(c) || !r.atLevel(c, level) || !r.hasCapacity(c, 0) || opens && !r.hasDiskSpace(c) {
+			return false
 		}
+		if revokes && (r.Group.Time() == 0 || !r.Group.OwnTermApplied()) {
+			r.busy(c, "the new leader does not know the time and the format level yet")
+			return false
+		}
+		return true
 	}
-	r.admitChanges(c, m)
+	if !admitted() {
+		return
+	}
+	var old prereads
+	for i, change := range m.Changes {
+		old = r.addPreread(old, i, func(p *ledger.Prefetch) { p.Change(change) })
+	}
+	r.serveIfIntact(c, m, old, func() {
+		if admitted() && (refused == nil || r.mayCancel(c, refused)) {
+			r.admitChanges(c, m)
+		}
+	})
 }
 
 // admitChanges proposes the changes that fit into Limits.StateBytes, and refuses the others.

@@ -13,8 +13,6 @@ import (
 
 // Damage reports damaged blocks of the history to a replica.
 type Damage interface {
-	// Known reports whether any block is known to be damaged.
-	Known() bool
 	// Cause returns the damage behind a recovered panic, or nil. Any goroutine may call it.
 	Cause(recovered any) error
 	// Delays records that a request is waiting for the repair of a Cause, and returns the message
@@ -53,30 +51,28 @@ func (r *Replica) answerOrDelay(c call, answer func()) {
 	}
 }
 
-// delay replies BUSY to a request that needs a damaged block. Clients of every release retry such a
-// request without delaying their other payments. A partial answer is dropped, because the client
-// would take a missing id for an unknown one.
-func (r *Replica) delay(c call, cause error) {
-	*r.answers.get(c) = answer{}
-	r.busy(c, r.options.Damage.Delays(cause))
-}
+// delay is delayFor if the request has only one item, or it is not known which has met the damage.
+func (r *Replica) delay(c call, cause error) { r.delayFor(c, prereads{{failure: cause}}) }
 
-// delayItem calls read and reports whether it hit a damaged block. If so, it answers w's item with
-// DEFER, so that the caller retries it. The request's other items are not affected.
-func (r *Replica) delayItem(w waiter, read func()) bool {
-	cause := tryRead(r.options.Damage, read)
-	if cause == nil {
-		return false
+// delayFor replies BUSY to a request whose items need damaged blocks. Clients of every release retry
+// such a request without delaying their other payments. A partial answer is dropped, because the
+// client would take a missing id for an unknown one.
+func (r *Replica) delayFor(c call, damaged prereads) {
+	ans := r.answers.get(c)
+	*ans = answer{call: c}
+	r.busy(c, r.options.Damage.Delays(damaged[0].failure))
+	for _, p := range damaged {
+		ans.refusal.AddDamaged(p.item)
 	}
-	r.options.Damage.Delays(cause)
-	r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer})
-	return true
 }
 
-// damaged reports whether the history has known damage. The leader must then read the rows that a
-// command needs before it proposes the command. If no replica had those rows intact, applying the
-// entry would stop the whole cluster.
-func (r *Replica) damaged() bool { return r.options.Damage != nil && r.options.Damage.Known() }
+// delayItem answers one item with DEFER, so that the caller retries it. The request's other items
+// are not affected. The reason is ReasonTimedOut if the item's id is known to have no outcome, and
+// otherwise ReasonNone, which promises nothing.
+func (r *Replica) delayItem(c call, item uint32, cause error, reason ledger.Reason) {
+	r.answers.result(c, item, &ledger.Result{Code: ledger.ResultDefer, Reason: reason})
+	r.answers.ok(c).Text = r.options.Damage.Delays(cause)
+}
 
 // Abandon shuts down a replica that a panic has interrupted. It does not read the state, in which
 // an entry may be only partly applied. All waiting clients get the given text and LOST, the only

@@ -22,6 +22,7 @@
 //     on an entry after the audit's BARRIER.
 //   - A payment with a ticket enters a proposal only if its id has not been looked up since that
 //     ticket, and a lookup waits for the proposals that have one of its ids.
+//   - An item is answered or proposed only after a job has read the rows on disk that it needs.
 //   - Every queue is bounded, by a field of Limits or by a constant next to its use. A request that
 //     would exceed a bound is rejected with BUSY and has no effect.
 //
@@ -68,7 +69,7 @@
 //   - pace.go: when a proposal becomes an entry, and how many entries are in flight
 //   - freshtime.go: proposals that wait for the followers' clocks, because a hold may have expired
 //   - defer.go: transfers that lack funds while other transfers are prepared on their account
-//   - oldids.go: transfers that wait while their ids are looked up on disk
+//   - lookups.go, oldids.go, strays.go: requests, transfers and certificates that need old rows
 //   - idcheck.go, marks.go: the tickets and marks that keep an id from paying on two shards
 //   - reads.go: strong (linearizable) reads
 //   - settle.go: requests that wait until other shards have reported on prepared transfers
@@ -92,9 +93,9 @@
 //     internal/core/accounts/walk.go.
 //   - Deciding whether a leader lends time to reads: mayLend in spare.go.
 //   - Sharing a few workers among tokens: take in pool.go.
-//   - Looking up the old ids of an id check or an inquiry: afterLookups in lookups.go.
+//   - Reading the old rows of a request first: afterReads in lookups.go.
 //   - Answering the retries of a long read with one job: jobToShare in queryjobs.go.
-//   - Delaying a request that needs a damaged block: answerOrDelay in damage.go.
+//   - Delaying a request that needs a damaged block: delayFor and delayItem in damage.go.
 //   - Detecting lost data between clusters: checkWitness in greet.go.
 //   - Admitting only captures and releases when disks are nearly full: admit in diskspace.go.
 //   - Refusing new accounts and holds when memory is short: admitChange in memory.go.

@@ -55,41 +55,33 @@ func (r *Replica) badInquiry(m *wire.InquireRequest) string {
 	return ""
 }
 
-// inquireForClient is inquire, but leaves the disk to jobs. A client that has sent many old payments
-// again inquires about all those that are unanswered at its deadline.
-func (r *Replica) inquireForClient(c call, m *wire.InquireRequest) {
-	ids := make([]ledger.TransferID, len(m.Items))
-	for i := range m.Items {
-		ids[i] = m.Items[i].ID
-	}
-	r.afterLookups(c, m, r.oldAmong(ids, r.state.Screen(ids)), func() { r.inquire(c, m) })
-}
-
-// inquireForShard is like inquireForClient, but counts on the page cache for recent rows and for the
-// votes of prepared transfers. Strong reads and audits of a busy bank cause many such inquiries, and
-// they must not queue behind the lookups of old payments.
-func (r *Replica) inquireForShard(c call, m *wire.InquireRequest) {
-	var old []ledger.TransferID
-	for i := range m.Items {
-		if id := m.Items[i].ID; r.state.MayBeOld(id, cachedRows) {
-			old = append(old, id)
-		}
-	}
-	r.afterLookups(c, m, old, func() { r.inquire(c, m) })
-}
-
-// inquire reports this shard's state of each transfer in an inquiry. Any replica answers for the
-// ids that it knows. For an unknown id, the leader either answers None after a linearizable read
-// or, if the inquiry poisons, writes a tombstone so that the shard can never vote yes on it.
+// inquire serves an inquiry of a client or of another shard. An item that needs a damaged block gets
+// DEFER, so that the sender can still finish the other transfers.
 func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 	if text := r.badInquiry(m); text != "" {
 		r.answers.status(c, wire.StatusBadRequest, text)
 		return
 	}
+	ids := make([]ledger.TransferID, len(m.Items))
+	for i := range m.Items {
+		ids[i] = m.Items[i].ID
+	}
+	old := r.prereadIDs(ids, r.state.Screen(ids))
+	r.afterReads(c, m, old, func() {
+		r.state.WithPrefetched(old.fetched(), func() { r.answerInquiry(c, m, old.damaged()) })
+	})
+}
+
+// answerInquiry reports this shard's state of each transfer in an inquiry. Any replica answers for the
+// ids that it knows. For an unknown id, the leader either answers None after a linearizable read
+// or, if the inquiry poisons, writes a tombstone so that the shard can never vote yes on it.
+func (r *Replica) answerInquiry(c call, m *wire.InquireRequest, damaged prereads) {
 	r.syncLeadership()
 	var open []int // items whose ids this replica does not know
 	for i := range m.Items {
-		if !r.answerKnown(c, m, i) {
+		if cause := damaged.failure(uint32(i)); cause != nil {
+			r.delayItem(c, uint32(i), cause, ledger.ReasonNone)
+		} else if !r.answerKnown(c, m, i) {
 			open = append(open, i)
 		}
 	}
@@ -142,7 +134,7 @@ func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
 	}
 	read := func() {
 		maybe := r.state.Screen(m.IDs)
-		r.afterLookups(c, m, r.oldAmong(m.IDs, maybe), func() { r.answerStatuses(c, m, maybe) })
+		r.serveIfIntact(c, m, r.prereadIDs(m.IDs, maybe), func() { r.answerStatuses(c, m, maybe) })
 	}
 	r.reads.add(c, func() {
 		switch {
@@ -194,6 +186,12 @@ func (r *Replica) cancel(c call, m *wire.CancelRequest) {
 		r.answers.status(c, wire.StatusBadRequest, "a transfer id is zero")
 		return
 	}
+	if r.leading(c) {
+		r.serveIfIntact(c, m, r.prereadIDs(m.IDs, r.state.Screen(m.IDs)), func() { r.proposeCancel(c, m) })
+	}
+}
+
+func (r *Replica) proposeCancel(c call, m *wire.CancelRequest) {
 	if !r.leading(c) || !r.hasCapacity(c, 0) || !r.mayCancel(c, m.IDs) {
 		return
 	}

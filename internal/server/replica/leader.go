@@ -17,6 +17,7 @@ import (
 type leadership struct {
 	term        uint64
 	participant *txn.Participant // nil if and only if the replica is not acting as leader
+	ledger      *participantLedger
 	// genesisProposed is set once this leader has proposed GENESIS.
 	genesisProposed bool
 	// ungreeted has the other shards that have not answered this leader's greeting, the check for
@@ -58,10 +59,12 @@ func (r *Replica) syncLeadership() {
 
 // becomeLeader creates the leader's volatile state and greets the other shards.
 func (r *Replica) becomeLeader() {
+	view := &participantLedger{State: r.state}
 	r.lead = leadership{
-		term: r.Group.Term(),
+		term:   r.Group.Term(),
+		ledger: view,
 		participant: txn.NewParticipant(txn.ParticipantOptions{
-			Shard: r.options.Shard, Term: r.Group.Term(), Keys: r.options.Keys, State: r.state, Timing: r.options.Timing,
+			Shard: r.options.Shard, Term: r.Group.Term(), Keys: r.options.Keys, State: view, Timing: r.options.Timing,
 			Greeted: func(id shard.ID) bool { return r.mayPoison(id) }, Placement: r.participantPlacement(),
 			LoadPerTick: r.options.Limits.LoadPerTick,
 		}),

@@ -9,15 +9,12 @@ import (
 	"raftbank/internal/support/quota"
 )
 
-// Applying a transfer looks up its id, and the outcome of an old id is on disk. A batch of old
-// payments that is sent again would thus stall every replica. So the leader looks up such ids in
-// jobs first, and reports final outcomes without a log entry. It proposes the other items as usual.
-// Apply still checks every id, so no decision depends on this file.
+// Applying a transfer looks up its id, and a refund also its payment. If those rows are on disk, the
+// leader reads them first (lookups.go), while the request's other items go on. It then reports final
+// outcomes without a log entry, and proposes the rest as usual. Apply still checks every id, so no
+// decision depends on this file.
 
 const (
-	// A request does not wait if at most one in rareOld of its items may be old. The id filter
-	// takes a few new ids for old ones, and they would otherwise split most large batches.
-	rareOld = 100
 	// cachedRows is how many of the newest rows on disk are likely to be in every replica's page
 	// cache. A refund of an earlier payment is called old.
 	cachedRows = 1 << 17
@@ -49,57 +46,65 @@ type oldRequest struct {
 
 // oldGroup is the items that wait for one job.
 type oldGroup struct {
-	items   []waitingItem
-	fetched *ledger.Prefetch // nil once the job has ended
-	job     *job
+	items []waitingItem
+	job   *job
+	read  bool // the job has ended
 }
 
 type waitingItem struct {
 	transferItem
-	oldRefund bool
+	needs
 }
 
-// age says why an item needs the disk. It is zero for nearly all items.
-type age struct{ oldID, oldRefund bool }
+// needs is what an item needs from the disk. It is zero for nearly all items.
+type needs struct {
+	id, payment prereads // at most one each
+	oldRefund   bool
+}
 
-// agesOf returns the age of each operation, or nil if the request need not wait.
-func (r *Replica) agesOf(records []ledger.Record, items int) (ages []age) {
-	old := 0
+// oldItems returns the needs of the operations that have any, by number. It is nil if none has.
+func (r *Replica) oldItems(records []ledger.Record) (old map[uint32]needs) {
 	for item, op := range r.state.ScreenOperations(records) {
-		payment, refund := op.RefundOf()
-		a := age{
-			oldID:     !op.ChangesHold() && r.state.MayBeOld(op.ID(), 0),
-			oldRefund: refund && r.state.MayBeOld(payment, cachedRows),
+		n := needs{id: r.addPreread(nil, item, func(p *ledger.Prefetch) { p.Operation(op) })}
+		if payment, refund := op.RefundOf(); refund {
+			n.payment = r.addPreread(nil, item, func(p *ledger.Prefetch) { p.Refunded(op) })
+			n.oldRefund = n.payment != nil && r.state.MayBeOld(payment, cachedRows)
 		}
-		if a == (age{}) {
+		if n.id == nil && n.payment == nil {
 			continue
 		}
-		if ages == nil {
-			ages = make([]age, items)
+		if old == nil {
+			old = map[uint32]needs{}
 		}
-		ages[item] = a
-		old++
+		old[uint32(item)] = n
 	}
-	if old*rareOld <= items {
-		return nil
-	}
-	return ages
+	return old
 }
 
 // acceptWithOld admits the items of a request that need no disk, and lets the others wait. An item
 // also waits behind an earlier one with the same customer, whose money it may be about to spend.
-func (r *Replica) acceptWithOld(request transferRequest, cmd *ledger.Command, ages []age) {
+func (r *Replica) acceptWithOld(request transferRequest, cmd *ledger.Command, old map[uint32]needs) {
 	request.split = true
 	now := r.newAdmission(request)
+	now.records = make([]ledger.Record, 0, len(cmd.Records))
 	later := &oldRequest{transferRequest: request, holder: r.queries.holder(request.call.conn)}
 	customers := waitingCustomers{}
+	reads := 0
 	for it := range itemsOf(cmd) {
-		if a := ages[it.number]; a != (age{}) || customers.anyOf(it.op) {
-			customers.add(it.op)
-			later.add(r.state, it, a)
-		} else {
+		n, needsDisk := old[it.number]
+		if !needsDisk && !customers.anyOf(it.op) {
 			now.add(it)
+			continue
 		}
+		customers.add(it.op)
+		if needsDisk {
+			if reads%idsPerJob == 0 {
+				later.groups = append(later.groups, &oldGroup{})
+			}
+			reads++
+		}
+		g := later.groups[len(later.groups)-1]
+		g.items = append(g.items, waitingItem{it, n})
 	}
 	later.proposed = len(now.waiters) > 0
 	now.refuseForDiskSpace(false)
@@ -122,20 +127,12 @@ func (w waitingCustomers) anyOf(op ledger.Operation) bool {
 	return slices.ContainsFunc(op.Parts(), func(part ledger.Record) bool { return w[part.Debit()] || w[part.Credit()] })
 }
 
-// add appends an item to the last group, or to a new one.
-func (q *oldRequest) add(state *ledger.State, it transferItem, a age) {
-	if n := len(q.groups); n == 0 || a != (age{}) && q.groups[n-1].fetched.Len() >= idsPerJob {
-		q.groups = append(q.groups, &oldGroup{fetched: state.Prefetch()})
+func (g *oldGroup) prereads() (all prereads) {
+	for i := range g.items {
+		all = append(all, g.items[i].id...)
+		all = append(all, g.items[i].payment...)
 	}
-	g := q.groups[len(q.groups)-1]
-	g.items = append(g.items, waitingItem{it, a.oldRefund})
-	if a.oldID {
-		g.fetched.ID(it.op.ID())
-	}
-	if a.oldRefund {
-		payment, _ := it.op.RefundOf()
-		g.fetched.Refunds(payment)
-	}
+	return all
 }
 
 // lookUpOld queues the jobs of a request. They have no calls, because a job that is dropped replies
@@ -143,7 +140,8 @@ func (q *oldRequest) add(state *ledger.State, it transferItem, a age) {
 func (r *Replica) lookUpOld(q *oldRequest, bytes int) {
 	lookups := make([]*job, len(q.groups))
 	for i, g := range q.groups {
-		g.job = &job{items: g.fetched.Len(), run: g.fetched.Run, done: func() { r.answerFinal(q, g) }}
+		g.job = g.prereads().job(r.options.Damage)
+		g.job.done = func() { r.answerFinal(q, g) }
 		lookups[i] = g.job
 	}
 	if r.lead.old.memory.Take(q.holder, bytes) {
@@ -157,17 +155,39 @@ func (r *Replica) lookUpOld(q *oldRequest, bytes int) {
 	r.lead.old.waiting = append(r.lead.old.waiting, q)
 }
 
-// answerFinal answers the items of a group whose ids have a final outcome, after its job.
+// answerFinal answers the items of a group that must not be proposed, after its job.
 func (r *Replica) answerFinal(q *oldRequest, g *oldGroup) {
 	if g.job.dropped {
 		return
 	}
-	r.state.WithPrefetched(g.fetched, func() {
-		g.items = slices.DeleteFunc(g.items, func(it waitingItem) bool { return r.answeredAsFinal(q, it.transferItem) })
+	r.state.WithPrefetched(g.prereads().fetched(), func() {
+		g.items = slices.DeleteFunc(g.items, func(it waitingItem) bool { return r.answeredAfterReading(q, it) })
 	})
-	g.fetched = nil
-	g.job.run = nil // frees the rows while the group waits
+	// Free the rows while the group waits.
+	g.job.run = nil
+	for i := range g.items {
+		g.items[i].id, g.items[i].payment = nil, nil
+	}
+	g.read = true
 	r.lead.old.due = true
+}
+
+// answeredAfterReading answers an item if it needs a damaged block or its id has a final outcome, and
+// reports whether it did. The retry of a refund does not need the payment.
+func (r *Replica) answeredAfterReading(q *oldRequest, it waitingItem) bool {
+	if cause := it.id.failure(it.number); cause != nil {
+		r.delayItem(q.call, it.number, cause, ledger.ReasonNone)
+		return true
+	}
+	if r.answeredAsFinal(q, it.transferItem) {
+		return true
+	}
+	cause := it.payment.failure(it.number)
+	if cause != nil && !r.state.Knows(it.op.ID()) {
+		r.delayItem(q.call, it.number, cause, ledger.ReasonTimedOut)
+		return true
+	}
+	return false
 }
 
 // answeredAsFinal answers an item as apply would if its id has a final outcome, and reports whether
@@ -177,17 +197,10 @@ func (r *Replica) answeredAsFinal(q *oldRequest, it transferItem) bool {
 	if q.again {
 		return r.answeredAsRetry(it.op, it.digest, w)
 	}
-	var res ledger.Result
-	final := false
-	lookUp := func() {
-		res, final = r.state.FinalResult(it.op, it.digest)
-		r.options.Keys.CompareText(r.state, it.op, &res, res.TimeNs != 0)
-	}
-	if r.delayItem(w, lookUp) {
-		return true
-	}
+	res, final := r.state.FinalResult(it.op, it.digest)
 	if final {
 		invariant.Sometimes("replica: answered an old id without a log entry")
+		r.options.Keys.CompareText(r.state, it.op, &res, res.TimeNs != 0)
 		r.answerTransfer(it.op, it.digest, &res, w)
 	}
 	return final
@@ -223,7 +236,7 @@ func (r *Replica) isReady(g *oldGroup) bool {
 	if r.Group.Distant() { // most of them are then in the network, and not waiting for a disk
 		limit *= burstEntries
 	}
-	return g.fetched == nil && (g.oldRefunds() == 0 || r.queue.oldRefunds() < limit)
+	return g.read && (g.oldRefunds() == 0 || r.queue.oldRefunds() < limit)
 }
 
 func (g *oldGroup) oldRefunds() (n int) {

@@ -9,9 +9,10 @@ import (
 type poolID uint8
 
 const (
-	// idCheckPool has id checks, for which every payment with a caller's id waits.
+	// idCheckPool has id checks, for which every payment with a caller's id waits, and the inquiries
+	// of other shards.
 	idCheckPool poolID = iota
-	// oldIDPool has the ids of payments, and of other requests that name transfers.
+	// oldIDPool has the old rows of payments, of changes, and of other requests that name transfers.
 	oldIDPool
 	// lookupPool has queries for a few items, such as the hold of a capture or the payment of a refund.
 	lookupPool
@@ -57,11 +58,14 @@ type poolLimits struct {
 	// long marks jobs that can take more than a few milliseconds, and so pause for payments. A page
 	// of events does so only beyond its guaranteed rate.
 	long bool
+	// uncached marks jobs whose rows every replica may read next, in apply. A cached copy would hide
+	// damage until then.
+	uncached bool
 }
 
 var limitsOfPools = [poolCount]poolLimits{
 	idCheckPool:  {workers: 8, besideChecks: 8}, // they seldom need the disk
-	oldIDPool:    {workers: 3, besideChecks: 1},
+	oldIDPool:    {workers: 3, besideChecks: 1, uncached: true},
 	lookupPool:   {workers: 3, besideChecks: 1},
 	pagePool:     {workers: 3, besideChecks: 1},
 	longPagePool: {workers: 2, besideChecks: 1, long: true},

@@ -6,7 +6,6 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -26,38 +25,8 @@ func (r *Replica) finish(c call, m *wire.FinishRequest) {
 		r.busy(c, "too much data is waiting to be committed")
 		return
 	}
-	// A client that has sent old payments again passes on their outcomes. The participant checks
-	// that it knows them, which must neither stall the event loop nor delay the other blocks.
-	var old []ledger.TransferID
-	var later []txn.Block
-	for i := range m.Blocks {
-		if ids := r.oldOutcomes(&m.Blocks[i]); len(ids) > 0 {
-			old = append(old, ids...)
-			later = append(later, m.Blocks[i])
-		} else {
-			r.lead.participant.OnBlocks(m.Blocks[i : i+1])
-		}
-	}
-	if len(old) == 0 {
-		r.answers.ok(c)
-		return
-	}
-	r.afterLookups(c, m, old, func() {
-		if r.leading(c) {
-			r.lead.participant.OnBlocks(later)
-			r.answers.ok(c)
-		}
-	})
-}
-
-// oldOutcomes returns the ids whose outcomes a block certifies, if they may be on disk.
-func (r *Replica) oldOutcomes(b *txn.Block) (old []ledger.TransferID) {
-	for i := range b.Votes {
-		if v := &b.Votes[i]; v.Fact != ledger.FactYes && r.state.MayBeOld(v.ID, 0) {
-			old = append(old, v.ID)
-		}
-	}
-	return old
+	r.takeBlocks(c, m, m.Blocks)
+	r.answers.ok(c)
 }
 
 // stepInquiryReply processes another shard's reply to an inquiry of this leader.
@@ -94,7 +63,7 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 				r.lead.participant.NotVoted(asked, m.Request, ids[res.Item])
 			}
 		}
-		r.lead.participant.OnBlocks(m.Blocks)
+		r.takeBlocks(call{}, m, m.Blocks)
 	case wire.StatusNotLeader:
 		// Retry immediately if the reply names another leader. Otherwise the participant's own
 		// retry is broadcast, and reaches the leader that way.

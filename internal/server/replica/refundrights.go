@@ -1,15 +1,43 @@
 package replica
 
 import (
+	"slices"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
 
-// mayDebit checks a request whose token may debit company accounts only in refunds (the "refund"
-// right). It rejects the request and returns false if an operation debits a company account for
-// which that right is not enough. An id that the shard already knows passes, because it gets its
+// acceptRestricted is acceptTransfers for a request m whose token may debit company accounts only in
+// refunds (the "refund" right). The check can refuse the whole request, so no item is admitted
+// before its rows have been read.
+func (r *Replica) acceptRestricted(request transferRequest, cmd ledger.Command, m wire.Message) {
+	if !r.leading(request.call) {
+		return
+	}
+	var old prereads
+	for item, op := range r.state.ScreenOperations(cmd.Records) {
+		if slices.ContainsFunc(op.Parts(), func(part ledger.Record) bool { return part.Accounts()[0].OfBank() }) {
+			old = r.addPreread(old, item, func(p *ledger.Prefetch) {
+				p.Operation(op)
+				p.Refunded(op)
+			})
+		}
+	}
+	r.afterReads(request.call, m, old, func() {
+		request.unchecked = old.damaged()
+		allowed := false
+		r.state.WithPrefetched(old.fetched(), func() { allowed = r.mayDebit(request, cmd.Records) })
+		if allowed {
+			r.acceptTransfers(request, cmd)
+		}
+	})
+}
+
+// mayDebit rejects a request and returns false if an operation debits a company account for which
+// the "refund" right is not enough. An id that the shard already knows passes, because it gets its
 // recorded outcome and moves no more money.
-func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
+func (r *Replica) mayDebit(request transferRequest, records []ledger.Record) bool {
+	c := request.call
 	if !r.leading(c) {
 		return false
 	}
@@ -17,9 +45,11 @@ func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 		r.busy(c, "the new leader is still applying its log")
 		return false
 	}
-	for len(records) > 0 {
-		var op ledger.Operation
-		op, records = ledger.First(records)
+	for it := range itemsOf(&ledger.Command{Records: records}) {
+		if request.unchecked.failure(it.number) != nil {
+			continue // it is never proposed
+		}
+		op := it.op
 		what := forbiddenDebit(r.state, op)
 		if what == "" {
 			continue

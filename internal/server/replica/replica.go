@@ -246,6 +246,20 @@ func (r *Replica) HasWork() bool {
 	return hasAnswers || canIssueReads || hasEffects || r.recounts.ready(r.Group.Now())
 }
 
+// Idle reports whether this is a leader that has applied its log, and has begun nothing that it has
+// not finished. Background work does not count.
+func (r *Replica) Idle() bool {
+	if r.lead.participant == nil || r.lead.participant.TakingOver() || !r.Group.OwnTermApplied() || r.HasWork() {
+		return false
+	}
+	waits := len(r.queue.open) + len(r.queue.proposed) + r.reads.waiting + len(r.settling.waits) +
+		len(r.recounts.calls()) + len(r.lead.old.waiting) + len(r.lead.finalWaits)
+	for id := range upkeepPool {
+		waits += len(r.jobs.pools[id].all())
+	}
+	return waits == 0
+}
+
 // Turn begins a turn: it answers queued queries, and proposes the writes that have been stepped
 // since the last turn. nowNs is the server's time in Unix nanoseconds. The caller must then write
 // the output to the log and call Persisted, as the package comment describes.

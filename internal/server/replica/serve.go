@@ -24,7 +24,7 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	case *wire.InquireRequest:
 		c := call{server: uint32(from), request: m.Request}
 		if r.admit(c, m) {
-			r.answerOrDelay(c, func() { r.inquireForShard(c, m) })
+			r.answerOrDelay(c, func() { r.inquire(c, m) })
 		}
 	case *wire.TableRequest:
 		c := call{server: uint32(from), request: m.Request}
@@ -65,19 +65,29 @@ func (r *Replica) serve(conn uint64, m wire.Message, bill *bill) {
 	}
 	switch m := m.(type) {
 	case *wire.TransferRequest:
-		if !m.Restricted || r.mayDebit(c, m.Records) {
-			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records, Actors: m.Actors}, m.Tickets, m.Again)
+		request := transferRequest{call: c, kind: ledger.CmdTransfer, actors: m.Actors, tickets: m.Tickets, again: m.Again}
+		cmd := ledger.Command{Kind: request.kind, Records: m.Records}
+		if m.Restricted {
+			r.acceptRestricted(request, cmd, m)
+		} else {
+			r.acceptTransfers(request, cmd)
 		}
 	case *wire.PrepareRequest:
-		if r.digestsMatch(c, m) && (!m.Restricted || r.mayDebit(c, m.Records)) {
-			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests, Actors: m.Actors}, m.Tickets, m.Again)
+		request := transferRequest{call: c, kind: ledger.CmdPrepare, actors: m.Actors, tickets: m.Tickets, again: m.Again}
+		cmd := ledger.Command{Kind: request.kind, Records: m.Records, Digests: m.Digests}
+		switch {
+		case !r.digestsMatch(c, m):
+		case m.Restricted:
+			r.acceptRestricted(request, cmd, m)
+		default:
+			r.acceptTransfers(request, cmd)
 		}
 	case *wire.FinishRequest:
 		r.finish(c, m)
 	case *wire.ChangeRequest:
 		r.answerOrDelay(c, func() { r.change(c, m) })
 	case *wire.InquireRequest:
-		r.inquireForClient(c, m)
+		r.inquire(c, m)
 	case *wire.StatusRequest:
 		r.lookUpOutcomes(c, m)
 	case *wire.CancelRequest:

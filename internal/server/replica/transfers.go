@@ -10,17 +10,16 @@ import (
 
 // acceptTransfers serves a batch of single-shard transfers or of PREPAREs. It answers immediately
 // the items that need no log entry or cannot have one yet, and queues the others as one command.
-// again is set if the client may have sent the request before.
-func (r *Replica) acceptTransfers(c call, cmd ledger.Command, tickets wire.Tickets, again bool) {
+func (r *Replica) acceptTransfers(request transferRequest, cmd ledger.Command) {
+	c := request.call
 	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.hasCapacity(c, len(cmd.Digests)) {
 		return
 	}
 	items := cmd.Items()
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
 	r.queries.load.accepted += items
-	request := transferRequest{call: c, kind: cmd.Kind, actors: cmd.Actors, tickets: tickets, again: again}
-	if ages := r.agesOf(cmd.Records, items); ages != nil {
-		r.acceptWithOld(request, &cmd, ages)
+	if old := r.oldItems(cmd.Records); old != nil {
+		r.acceptWithOld(request, &cmd, old)
 		return
 	}
 	a := r.newAdmission(request)
@@ -57,14 +56,9 @@ func (r *Replica) answeredAsRetry(op ledger.Operation, digest *ledger.Digest, w 
 		return false
 	}
 	var res *ledger.Result
-	lookUp := func() {
-		if o, known := r.state.Lookup(op.ID()); known {
-			res = recordedResult(&o, op.Digest())
-			r.options.Keys.CompareText(r.state, op, res, true)
-		}
-	}
-	if r.delayItem(w, lookUp) {
-		return true
+	if o, known := r.state.Lookup(op.ID()); known {
+		res = recordedResult(&o, op.Digest())
+		r.options.Keys.CompareText(r.state, op, res, true)
 	}
 	if res == nil {
 		return false

@@ -57,6 +57,9 @@ func TransferOf(r client.Result) report.Transfer {
 	t.Error = exit.From(r.Err()).Err
 	if r.Outcome == client.Unknown && !r.Unfit() {
 		t.Error.Message, t.Error.Hint = "outcome unknown: the transfer may or may not have been applied", cmp.Or(r.Hint, "to find out, run: raftbank resolve "+t.ID)
+		if r.Cause == client.CauseDamaged {
+			t.Error.Message = "outcome unknown: " + r.Detail
+		}
 	}
 	return t
 }
