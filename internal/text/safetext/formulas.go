@@ -23,18 +23,8 @@ func CSVCell(text string) string {
 	})
 }
 
-// AddApostrophes adds the apostrophes of [CSVCell] to text that will be read back. A formula that
-// already has some gets one more, so that [RemoveApostrophes] can restore any text.
-func AddApostrophes(text string) string {
-	return editPieces(text, func(piece string, first bool) string {
-		if isFormula(strings.TrimLeft(piece, "'"), first) {
-			return "'" + piece
-		}
-		return piece
-	})
-}
-
-// RemoveApostrophes undoes [AddApostrophes].
+// RemoveApostrophes restores a text of a rejected file of an earlier release, in which each formula got
+// one more apostrophe than it had.
 func RemoveApostrophes(text string) string {
 	return editPieces(text, func(piece string, first bool) string {
 		if isFormula(strings.TrimLeft(piece, "'"), first) {

@@ -1,6 +1,7 @@
 package safetext
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -10,9 +11,19 @@ import (
 func TestApostrophesCanBeRemoved(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.StringMatching(`[a'=＝@;" (-]{0,8}`).Draw(t, "text")
-		safe := AddApostrophes(text)
+		safe := addApostrophes(text)
 
 		require.Equal(t, safe, CSVCell(safe), "a formula is left")
 		require.Equal(t, text, RemoveApostrophes(safe))
+	})
+}
+
+// addApostrophes protects a text as the rejected files of earlier releases did.
+func addApostrophes(text string) string {
+	return editPieces(text, func(piece string, first bool) string {
+		if isFormula(strings.TrimLeft(piece, "'"), first) {
+			return "'" + piece
+		}
+		return piece
 	})
 }

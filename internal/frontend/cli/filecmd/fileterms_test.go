@@ -37,6 +37,7 @@ func TestFilesWithEffectiveDates(t *testing.T) {
 		{"file-transfer FILE --batch b --dry-run -o table", late, 3, "the books are closed through 2020-01-31", "1200"},
 		{"file-transfer FILE --batch b", late, 3, "closed", "1500"},
 		{"file-transfer FILE --batch b --retry --hold-back=false --dry-run -o json", late, 3, `"status":"period_locked","effective_date":"2020-01-15"`, "1500"},
-		{"reverse --file FILE --batch a", paid, 0, "", "300"},
+		{"reverse --file FILE --batch a", paid, 3, "1 line not reversed", "1300"},
+		{"reverse --file FILE --batch a --effective-date 2020-02-01", paid, 0, "", "300"},
 	})
 }

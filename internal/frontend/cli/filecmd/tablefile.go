@@ -70,11 +70,6 @@ func (t *tableArgs) flags() (line string) {
 			line += " --" + f[0] + " " + cmdline.Word(f[1])
 		}
 	}
-	return line + t.safeguards()
-}
-
-// safeguards returns the flags that every command which is advised for a file must keep.
-func (t *tableArgs) safeguards() (line string) {
 	if t.Strict {
 		line += " --strict"
 	}

@@ -64,7 +64,6 @@ func (f *freeform) read(r row) (p Payment, err error) {
 		p, err = f.readCourseRow(body)
 	} else {
 		p, err = f.readCells(cells, separator, body)
-		p.Text = strings.TrimSpace(r.text)
 	}
 	p.Set = f.set
 	return p, err

@@ -32,8 +32,6 @@ type Payment struct {
 	ID        string // as the file has it
 	EarlierID string // what the 0.3.0 preview read instead, rounded or without its number format; else ""
 	Set       string // the set number in a course file
-	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
-	Others    string // the ignored cells with their headers, as text that is safe in a comment
 	Step      *Step  // comes before the transfer; nil: none
 
 	EffectiveDate string // as 2026-12-31
@@ -144,7 +142,7 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		return err
 	} else if p.From != "" {
 		if t.layout != nil {
-			p.Text, p.Amount = "", p.Amount.with(t.layout.columns[2].unit)
+			p.Amount = p.Amount.with(t.layout.columns[2].unit)
 		}
 		p.Amount = t.withTitle(p.Amount)
 	}
@@ -169,9 +167,6 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		}
 		own := cells[min(r.free.indent, len(cells)):]
 		p.Labels = t.labelsOf(own)
-		if t.options.KeepOthers {
-			p.Others = t.otherCells(withComment(own, p.Text))
-		}
 		t.noteCells(p.Line, cells, p.Amount)
 	}
 	if p.Step.ChangesServers() {
@@ -290,6 +285,14 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 	return p, nil
 }
 
+// fullText returns a cell as a sheet shows it, unless that drops the digits of a long number.
+func fullText(c cell) string {
+	if c.shown == "" || scientific.MatchString(c.shown) {
+		return c.text
+	}
+	return c.shown
+}
+
 // longReference returns the error for a reference above the limit. A note after the amount can have
 // any length, so such a note is only left out, with a warning.
 func (r *paymentReader) longReference(line int, err error) error {
@@ -369,7 +372,7 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 
 // Append appends the payment to a record of a spool.
 func (p *Payment) Append(r spool.Record) spool.Record {
-	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text, p.Others).
+	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set).
 		Text(p.EffectiveDate, p.ZonedTime, p.EarlierDates, string(p.Labels)).Bool(p.Integer, p.Overdraw, p.Step != nil)
 	if s := p.Step; s != nil {
 		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
@@ -387,7 +390,7 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 // ParsePayment reads what Append wrote.
 func ParsePayment(f *spool.Fields) Payment {
 	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
-		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), Others: f.Text(), EffectiveDate: f.Text(),
+		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), EffectiveDate: f.Text(),
 		ZonedTime: f.Text(), EarlierDates: f.Text(), Labels: Labels(f.Text()), Integer: f.Bool(), Overdraw: f.Bool()}
 	if f.Bool() {
 		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}

@@ -20,7 +20,7 @@ func readRetries(t *testing.T, text string, columns ...string) *Payments {
 func TestRetryIDSurvivesEditing(t *testing.T) {
 	id := RetryID{First: client.ID{1, 2, 3}, Attempt: 2}
 	for name, c := range map[string]struct{ text, columns string }{
-		"as written":     {text: Header + ",retry_id\na:eur,b:eur,5,,,,,ID"},
+		"as written":     {text: rejectedHeader + ",retry_id\na:eur,b:eur,5,,,,,ID"},
 		"no header":      {text: "a:eur,b:eur,5,,,,,ID"},
 		"other header":   {text: "from,to,amount,id\na:eur,b:eur,5,ID"},
 		"short header":   {text: "from,to,amount\na:eur,b:eur,5,,,,,ID"},

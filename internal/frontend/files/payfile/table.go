@@ -45,8 +45,6 @@ type Options struct {
 	Strict bool
 	// EarlierIDs makes a Problem of two payments whose ids differ, but whose EarlierIDs do not.
 	EarlierIDs bool
-	// KeepOthers fills in Payment.Others.
-	KeepOthers bool
 	// Today is the current date, in the form 2026-12-31.
 	Today string
 	// Progress is called now and then with the number of the line that is being read; nil: never.

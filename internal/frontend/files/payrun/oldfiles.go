@@ -7,10 +7,13 @@ package payrun
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -118,6 +121,67 @@ func (r *Run) findTaken(ctx context.Context, lines []*line) error {
 	for i := range taken {
 		if taken[i] {
 			r.plan.retries.old.taken.Add(unpaid[i].Line, "its original file has been run with --retry")
+		}
+	}
+	return err
+}
+
+// findUndoneOriginal notes the lines of a rejected file that were undone, or whose original file was.
+func (r *Run) findUndoneOriginal(ctx context.Context, lines, retries []*line) error {
+	if err := r.findRefunded(ctx, retries); err != nil {
+		return err
+	}
+	var open []*line
+	var ids []client.ID
+	for _, p := range slices.Concat(lines, retries) {
+		switch {
+		case !p.finishedAt.IsZero():
+		case p.isRetry():
+			open = append(open, p)
+			ids = append(ids, p.firstID())
+		case r.file.Origin.Batch != "":
+			open = append(open, p)
+			ids = append(ids, bank.NewFileBatch(r.file.Origin.Batch).ID(0))
+		}
+	}
+	times, err := r.bank.files.UndoneAt(ctx, ids)
+	for i, at := range times {
+		if !at.IsZero() {
+			r.plan.doubts.undone.refused.Add(open[i].Line, "its batch was undone on "+timeText(at))
+		}
+	}
+	return err
+}
+
+// findRefunded notes the refunded retries that the user seems to want paid again: they have been
+// edited, or run under a new batch. Merely repeating the command that paid them is no such sign.
+func (r *Run) findRefunded(ctx context.Context, retries []*line) error {
+	paid := slices.DeleteFunc(slices.Clone(retries), func(p *line) bool { return !p.isPaid() })
+	starts, err := r.bank.files.StartTimes(ctx, r.batch, bank.RetryIDs, transfersOf(paid))
+	if err != nil {
+		return err
+	}
+	payments := make([]bank.PaidLine, len(paid))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(r.o.Concurrency)
+	for i, p := range paid {
+		payments[i] = p.payment()
+		paidByBatch := !starts[i].IsZero() && !p.finishedAt.Before(starts[i])
+		if paidByBatch && !p.replaced {
+			continue
+		}
+		group.Go(func() error {
+			// A refusal means that the payment cannot have refunds.
+			if err := r.bank.files.ReadLeft(ctx, &payments[i]); !errors.Is(err, client.ErrRefused) {
+				return err
+			}
+			return nil
+		})
+	}
+	err = group.Wait()
+	for i, p := range paid {
+		if payments[i].Left.IsZero() {
+			r.plan.doubts.undone.refunded.Add(p.Line, "its retry_id has paid "+r.describeStored(p, &p.transfer)+", and that was refunded")
 		}
 	}
 	return err

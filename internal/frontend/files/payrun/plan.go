@@ -129,7 +129,7 @@ func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
 				return
 			}
 			window = append(window, p)
-			if bytes += len(p.Text) + len(p.Others) + len(p.ID) + len(p.From) + len(p.To) + len(p.Amount.Number); len(window) == size || bytes > windowBytes {
+			if bytes += len(p.Reference) + len(p.ID) + len(p.From) + len(p.To) + len(p.Amount.Number); len(window) == size || bytes > windowBytes {
 				if !yield(window, nil) {
 					return
 				}

@@ -5,10 +5,7 @@ package payrun
 
 import (
 	"context"
-	"errors"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -31,29 +28,7 @@ func (r *Run) findUndone(ctx context.Context, lines, retries []*line) error {
 	if err := r.findReversed(ctx, slices.Concat(lines, retries)); err != nil {
 		return err
 	}
-	if err := r.findRefunded(ctx, retries); err != nil {
-		return err
-	}
-	var open []*line
-	var ids []client.ID
-	for _, p := range slices.Concat(lines, retries) {
-		switch {
-		case !p.finishedAt.IsZero():
-		case p.isRetry():
-			open = append(open, p)
-			ids = append(ids, p.firstID())
-		case r.file.Origin.Batch != "":
-			open = append(open, p)
-			ids = append(ids, bank.NewFileBatch(r.file.Origin.Batch).ID(0))
-		}
-	}
-	times, err := r.bank.files.UndoneAt(ctx, ids)
-	for i, at := range times {
-		if !at.IsZero() {
-			r.plan.doubts.undone.refused.Add(open[i].Line, "its batch was undone on "+timeText(at))
-		}
-	}
-	return err
+	return r.findUndoneOriginal(ctx, lines, retries)
 }
 
 // findReversed notes a line that was undone with its file. Other refunds do not count: an export may
@@ -76,40 +51,6 @@ func (r *Run) noteReversed(ctx context.Context, lines []*line, payments []bank.P
 	i, err := r.bank.files.FirstReversed(ctx, payments)
 	if i >= 0 {
 		found.reversed = lines[i].Line
-	}
-	return err
-}
-
-// findRefunded notes the refunded retries that the user seems to want paid again: they have been
-// edited, or run under a new batch. Merely repeating the command that paid them is no such sign.
-func (r *Run) findRefunded(ctx context.Context, retries []*line) error {
-	paid := slices.DeleteFunc(slices.Clone(retries), func(p *line) bool { return !p.isPaid() })
-	starts, err := r.bank.files.StartTimes(ctx, r.batch, bank.RetryIDs, transfersOf(paid))
-	if err != nil {
-		return err
-	}
-	payments := make([]bank.PaidLine, len(paid))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(r.o.Concurrency)
-	for i, p := range paid {
-		payments[i] = p.payment()
-		paidByBatch := !starts[i].IsZero() && !p.finishedAt.Before(starts[i])
-		if paidByBatch && !p.replaced {
-			continue
-		}
-		group.Go(func() error {
-			// A refusal means that the payment cannot have refunds.
-			if err := r.bank.files.ReadLeft(ctx, &payments[i]); !errors.Is(err, client.ErrRefused) {
-				return err
-			}
-			return nil
-		})
-	}
-	err = group.Wait()
-	for i, p := range paid {
-		if payments[i].Left.IsZero() {
-			r.plan.doubts.undone.refunded.Add(p.Line, "its retry_id has paid "+r.describeStored(p, &p.transfer)+", and that was refunded")
-		}
 	}
 	return err
 }
@@ -146,7 +87,7 @@ func (r *Run) checkUndone() error {
 	return nil
 }
 
-// markUndone stops the rejected files of the batch. It precedes the first refund, so that it also
+// markUndone stops the retries of the batch. It precedes the first refund, so that it also
 // holds if the reversal is interrupted.
 func (v *Reversal) markUndone(ctx context.Context) error {
 	if v.summary.Refused == 0 {
