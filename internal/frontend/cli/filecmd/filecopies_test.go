@@ -80,16 +80,17 @@ func TestFinishedBatchFirstOffersItsRefusedLines(t *testing.T) {
 
 func TestChangedPaidLineIsOfferedAReversal(t *testing.T) {
 	withoutIDs := strings.NewReplacer("id,", "", "2026-12-ana,", "", "2026-12-ben,", "").Replace
-	for name, c := range map[string]struct{ paid, raised string }{
-		"ids":       {decemberWages, raisedWages},
-		"positions": {withoutIDs(decemberWages), withoutIDs(raisedWages)},
+	for name, c := range map[string]struct{ paid, raised, sum string }{
+		"ids":       {decemberWages, raisedWages, "pays 41.00 EUR"},
+		"positions": {withoutIDs(decemberWages), withoutIDs(raisedWages), "may pay up to 46.00 EUR"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDesk(t)
 			d.pay("dec.csv", c.paid, "", exit.OK)
+			d.wantPaid(20, 21)
 
 			refusal := d.pay("dec.csv", c.raised, "", exit.Usage)
-			require.Contains(t, refusal, "pays 41.00 EUR a second time")
+			require.Contains(t, refusal, c.sum+" a second time")
 			require.Less(t, strings.Index(refusal, "To reverse line 3"), strings.Index(refusal, payItAgain))
 
 			d.Want(exit.OK, d.advisedReversal(refusal))
@@ -108,6 +109,21 @@ func TestPaymentOfAnotherBatchIsNotOfferedAReversal(t *testing.T) {
 	refusal := d.pay("nov-v2.csv", ana+"23\n", "", exit.Usage)
 
 	require.NotContains(t, refusal, "raftbank reverse")
+}
+
+func TestSumIncludesWhatAnEarlierBatchMayHavePaid(t *testing.T) {
+	d := newDesk(t)
+	d.pay("pay.csv", payroll, "--batch a", exit.OK)
+	d.Want(exit.OK, "account set ben:eur --state frozen")
+	d.pay("pay.csv", payroll, "--batch b --again", exit.Refused)
+
+	// Batch b has paid only Ana, but Ben has been paid too.
+	require.Contains(t, d.pay("pay.csv", payroll, "--batch b --again", exit.Usage), "up to 30.00 EUR a second time")
+
+	// Undoing batch b leaves both paid.
+	d.wantPaid(20, 20)
+	d.Want(exit.OK, "reverse --file pay.csv --from shop:eur --batch b")
+	require.Contains(t, d.pay("pay.csv", payroll, "--batch b", exit.Usage), "up to 30.00 EUR a second time")
 }
 
 // After an insertion, the payment in a line's place is that of another line.

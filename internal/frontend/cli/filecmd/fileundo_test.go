@@ -42,6 +42,7 @@ func TestUndoNeedsABatchAfterALaterFileOfThatName(t *testing.T) {
 // command that the reversal prints.
 func undoExceptAna(d desk, file string) string {
 	d.pay("wages.csv", file, "", exit.OK)
+	d.Has(map[string]string{"ana:eur": "2000"})
 	d.Want(exit.OK, "transfer ana:eur @world 5")
 	code, out := clitest.RunLine(d.T, d.Bank, undoWages)
 	require.Equal(d, exit.Refused, code, out)
@@ -99,6 +100,7 @@ func TestPayeeIsStillPaidUntilEveryLineIsReversed(t *testing.T) {
 	const corrected, again = "to,amount\nana:eur,9\n", "--batch corrected --again"
 	d := newDesk(t)
 	d.pay("wages.csv", "to,amount\nana:eur,10\nana:eur,10\n", "", exit.OK)
+	d.wantPaid(20, 0) // the strong read posts the credits from another cluster
 	d.Want(exit.OK, "transfer ana:eur @world 20")
 	d.Want(exit.Refused, undoWages)
 
@@ -114,6 +116,7 @@ func TestPayeeIsStillPaidUntilEveryLineIsReversed(t *testing.T) {
 func TestFailedUndoThatCannotBeRecordedWarns(t *testing.T) {
 	d := newDesk(t)
 	d.pay("wages.csv", decemberWages, "", exit.OK)
+	d.wantPaid(20, 21)
 	d.Want(exit.OK, "transfer ana:eur @world 5")
 	d.office.broken = clitest.NoServer(1)
 

@@ -64,7 +64,7 @@ func (r *Run) correctionAdvice() string {
 	const advice = "to correct a line that is paid, transfer only the difference, or reverse its payment and transfer the right amount"
 	e := &r.plan.exposure
 	isOwn := r.plan.used.Count == 0 && !r.isVague()
-	if e.correctedLine == 0 || !isOwn || r.plan.doubts.undone.reversed != 0 {
+	if e.correctedLine == 0 || !isOwn {
 		return advice
 	}
 	return fmt.Sprintf("%s. To reverse line %d, run: %s", advice, e.correctedLine, r.host.ReverseCommand(e.correctedPayment))
@@ -81,11 +81,13 @@ func (r *Run) payAgain() string {
 
 // paidTwice returns a clause with the sum that a new batch would pay a second time, or "".
 func (r *Run) paidTwice() string {
+	// Only shared ids show that no earlier batch has paid the lines that this one has not.
+	isComplete := r.numbering.isShared() || r.summary.AlreadyCommitted == r.summary.Total
 	totals, pays := r.plan.exposure.paid, "pays"
-	if r.isVague() {
+	if !isComplete || r.isVague() {
 		totals, pays = r.plan.exposure.all, "may pay up to"
 	}
-	if len(totals) == 0 || r.isPlayMoney() || r.plan.doubts.undone.reversed != 0 {
+	if len(totals) == 0 || r.isPlayMoney() {
 		return ""
 	}
 	var sums []string
@@ -95,11 +97,12 @@ func (r *Run) paidTwice() string {
 	return fmt.Sprintf(", which %s %s a second time", pays, strings.Join(sums, " and "))
 }
 
-// isVague reports whether lines may have been paid under ids that the run does not know.
+// isVague reports whether lines may have been paid under ids that the run does not know, or may no
+// longer be paid.
 func (r *Run) isVague() bool {
 	g := &r.repeats
 	otherRun := cmp.Or(g.named, g.samePayments, g.overtaken, g.namesake, g.copied.Ran, g.otherIDs)
-	return r.plan.exposure.vague || r.plan.removed > 0 || !otherRun.IsZero()
+	return r.plan.exposure.vague || r.plan.removed > 0 || r.plan.doubts.undone.reversed != 0 || !otherRun.IsZero()
 }
 
 // newBatchCommand returns the command that pays the file as a new batch. For real money it spells out
