@@ -78,7 +78,7 @@ var (
 	// exportHeaders are the other columns of raftbank's exports of transfers and of accounts.
 	exportHeaders = map[role]map[string]bool{
 		roleAmount: headerSet(`time, key, status, type, detail, metadata, hold, refund_of, sent_id, event_id, after, forced,
-			committed_at`),
+			committed_at, part, total`),
 		roleBalance: headerSet("account, available, held, metadata"),
 	}
 	// actorHeaders mark an export of transfers, and may hold any word.

@@ -30,8 +30,6 @@ var (
 
 	// sideValues are the marks with which statements give the direction of an amount.
 	sideValues = setOf("dr cr dbit crdt debit credit s h soll haben withdrawal")
-	// paidStatuses are the statuses and types of the exported transfers that moved money.
-	paidStatuses = setOf("committed transfer")
 )
 
 // objection returns why a cell keeps the ignored column i from being harmless, or "".
@@ -39,7 +37,7 @@ func (t *table) objection(i int, value cell) string {
 	l := t.layout
 	c := &l.columns[i]
 	switch {
-	case c.exported && (c.name == "status" || c.name == "type") && !paidStatuses[value.text], !c.exported && t.stops(c, value):
+	case c.exported && (c.name == "status" || c.name == "type") && value.text != "committed", !c.exported && t.stops(c, value):
 		return "may mean that the line does not count"
 	case c.exported:
 	case l.header != nil && strings.ContainsAny(value.text, ":@") && formOf(value) == formName:

@@ -48,8 +48,8 @@ func TestCellsCanOverruleAHarmlessHeader(t *testing.T) {
 }
 
 func TestExportsAreRead(t *testing.T) {
-	const export = "time,key,status,from,to,amount,metadata,actor_by,actor_via,uuid\n2026-05-01T10:00:00Z,order:17,"
-	wantEach(t, Options{}, export+"committed,shop:eur,a:x,12.50,,*,http,u1", "ann|void|cents|usd|1.5|c:x", paid)
+	const export = "time,key,status,from,to,amount,total,actor_by,actor_via,uuid\n2026-05-01T10:00:00Z,order:17,"
+	wantEach(t, Options{}, export+"committed,shop:eur,a:x,12.50,12.50,*,http,u1", "ann|void|cents|usd|1.5|c:x", paid)
 	wantEach(t, Options{}, export+"*,shop:eur,a:x,12.50,,ann,http,u1", "aborted|pending", "refused: does not count")
 	wantEach(t, Options{}, "from,to,amount,*\nshop:eur,a:x,12.50,committed", "status", "refused: [ignore=status]")
 	wantEach(t, Options{}, "name,account,currency,balance,available,held\na:x,4711,EUR,5.00,*,1.00", "4.00", "a:x 5.00 0 open")
