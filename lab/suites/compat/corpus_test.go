@@ -16,7 +16,8 @@ import (
 )
 
 // TestCorpus checks that every ordinary file that a release paid is still paid in the same way, unless
-// testdata/corpus/exceptions.txt says otherwise. After adding a file, run this for the last release:
+// testdata/corpus/exceptions.txt says otherwise. Some need namedColumns.
+// After adding a file, run this for the last release:
 //
 //	go test -tags compat ./lab/suites/compat -run TestRecord/corpus -record COMMIT
 //
@@ -24,7 +25,12 @@ import (
 // accounts/NAME.csv opens NAME-1:eur and NAME-2:eur.
 func TestCorpus(t *testing.T) {
 	t.Parallel()
-	now, exceptions := corpusBank(t, current).payCorpus(), corpusExceptions(t)
+	b := corpusBank(t, current)
+	for name := range namedColumns {
+		out := b.run("file-transfer", "--dry-run", "--from", "shop:eur", name)
+		require.Equal(t, 2, out.Code, "%s needs no --columns", name)
+	}
+	now, exceptions := b.payCorpus(), corpusExceptions(t)
 	require.Len(t, readScript(t, lastRelease(t).file("corpus.txt")), len(now), "record the last release's corpus again")
 	differs := map[string]bool{}
 	for _, r := range releases(t) {
@@ -80,9 +86,34 @@ func (b *bank) startForCorpus() {
 	b.run("books", "zone", "Europe/Berlin")
 }
 
+// namedColumns are the upgrade step for the files whose other columns 0.11.0 guessed or ignored.
+var namedColumns = map[string]string{
+	"payees/amount-fee-payout.csv":  "amount=D,ignore=B,ignore=C",
+	"payees/base-bonus-total.csv":   "amount=D,ignore=B,ignore=C",
+	"payees/foreign-invoices.csv":   "ignore=B,ignore=C,ignore=D",
+	"payees/instalments.csv":        "ignore=C",
+	"payees/leave-balance.csv":      "ignore=C",
+	"payees/one-direction.csv":      "ignore=C",
+	"payees/order-price.csv":        "amount=D,ignore=B,ignore=C",
+	"payees/payment-newbalance.csv": "ignore=B,ignore=D",
+	"payees/payout.csv":             "ignore=B,ignore=C,ignore=D",
+	"payees/payroll.csv":            "ignore=C,ignore=E",
+	"payees/quantity-total.csv":     "amount=D,ignore=B,ignore=C",
+	"payees/template.csv":           "ignore=E",
+	"payments/both-directions.csv":  "ignore=D",
+	"payments/cr-dr.csv":            "from=B,to=A",
+	"payments/dr-cr.csv":            "from=C,to=D,ignore=B",
+	"payments/fee.csv":              "ignore=D",
+	"payments/posting-date.csv":     "amount=D,reference=E",
+	"payments/running-balance.csv":  "ignore=F",
+}
+
 // corpusFlags returns the flags with which a file of the corpus is paid and reversed.
-func corpusFlags(name string) []string {
+func (b *bank) corpusFlags(name string) []string {
 	flags := []string{"--batch", path.Base(name)}
+	if columns := namedColumns[name]; columns != "" && b.programs == current {
+		flags = append(flags, "--columns", columns)
+	}
 	if path.Dir(name) == "payees" {
 		flags = append(flags, "--from", "shop:eur")
 	}
@@ -105,7 +136,7 @@ func (b *bank) payCorpus() (all script) {
 
 func (b *bank) payFile(name string) (paid []string) {
 	// Many files have the same payments.
-	command := append([]string{"file-transfer", name, "--again", "-o", "jsonl"}, corpusFlags(name)...)
+	command := append([]string{"file-transfer", name, "--again", "-o", "jsonl"}, b.corpusFlags(name)...)
 	out := b.run(command...)
 	for line := range strings.Lines(out.Out) {
 		var p struct {

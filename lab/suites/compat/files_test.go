@@ -39,7 +39,7 @@ func (r release) recordFiles(t *testing.T, p programs) {
 	})
 	var v begun
 	for _, file := range corpus {
-		command := append([]string{"file-transfer", "--again"}, corpusFlags(file.text)...)
+		command := append([]string{"file-transfer", "--again"}, b.corpusFlags(file.text)...)
 		if path.Dir(file.text) == "accounts" {
 			command = words("account import")
 		}
@@ -69,7 +69,7 @@ func (b *bank) beginReversals(corpus script) (names []string) {
 		}
 		b.payFile(file.text)
 		// The exit code is 3 if the batch has more lines than the file.
-		out := b.runFirstLine(file.text, reverseCommand(file.text)...)
+		out := b.runFirstLine(file.text, b.reverseCommand(file.text)...)
 		var undone reversal
 		if json.Unmarshal([]byte(out.Out), &undone) == nil && undone.Reversed.Lines > 0 {
 			names = append(names, file.text)
@@ -80,8 +80,8 @@ func (b *bank) beginReversals(corpus script) (names []string) {
 	return names
 }
 
-func reverseCommand(name string) []string {
-	return slices.Concat([]string{"reverse"}, corpusFlags(name), []string{"-o", "json", "--file"})
+func (b *bank) reverseCommand(name string) []string {
+	return slices.Concat([]string{"reverse"}, b.corpusFlags(name), []string{"-o", "json", "--file"})
 }
 
 // runFirstLine runs a command on a file's header or comment, and the line after it.
@@ -163,7 +163,7 @@ type corpusFile struct {
 
 // advisedFlags are what the refusals of some files advise, for a batch of 0.10.0.
 var advisedFlags = map[string]string{
-	"payments/seller-buyer.csv": "--columns from=C,to=B,amount=D",
+	"payments/seller-buyer.csv": "--columns from=C,to=B,amount=D,ignore=A",
 	"payments/haben-soll.csv":   "--columns from=B,to=A",
 	"payments/posting-date.csv": "--columns effective_date=",
 }
@@ -207,7 +207,7 @@ func (b *bank) resume(file corpusFile) {
 		require.Equal(b.t, file.facts, b.importFile(file.name), file.name)
 		return
 	}
-	command := "file-transfer " + file.name + " " + strings.Join(corpusFlags(file.name), " ") + " " + file.flags
+	command := "file-transfer " + file.name + " " + strings.Join(b.corpusFlags(file.name), " ") + " " + file.flags
 	if file.stops {
 		require.Zero(b.t, b.sendFile(2, command).Committed, file.name)
 		return
@@ -231,7 +231,7 @@ type reversal struct {
 // reverse reverses every line of a file, and returns how many had been reversed before.
 func (b *bank) reverse(file corpusFile) (already int) {
 	var undone reversal
-	b.ask(&undone, slices.Concat(reverseCommand(file.name), []string{file.name}, strings.Fields(file.flags))...)
+	b.ask(&undone, slices.Concat(b.reverseCommand(file.name), []string{file.name}, strings.Fields(file.flags))...)
 	require.Equal(b.t, len(file.facts), undone.Reversed.Lines+undone.Already, file.name)
 	return undone.Already
 }
