@@ -104,6 +104,7 @@ var namedColumns = map[string]string{
 	"payments/cr-dr.csv":            "from=B,to=A",
 	"payments/dr-cr.csv":            "from=C,to=D,ignore=B",
 	"payments/fee.csv":              "ignore=D",
+	"payments/german.csv":           "effective_date=", // its dates are past
 	"payments/posting-date.csv":     "amount=D,reference=E",
 	"payments/running-balance.csv":  "ignore=F",
 }
