@@ -13,6 +13,7 @@ type (
 	Amount   = api.Amount   // a number of minor units, from 0 to 2^127-1
 	Currency = api.Currency // the code of a currency, such as EUR
 	Part     = api.Part     // one leg of a transfer
+	Terms    = api.Terms    // how a stored payment was sent, and by whom
 	Error    = api.Error    // a failed call; errors.Is compares it with the Err values of this package
 	Reason   = api.Reason   // why a transfer was aborted
 	Cause    = api.Cause    // why a request got no answer

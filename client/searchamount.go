@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"raftbank/internal/client/netting"
 	"raftbank/internal/serverapi"
 )
 
@@ -148,20 +149,6 @@ func (c *searchCursor) matchesAmount(parts []Part) bool {
 	}
 	want := Money{Currency: c.Currency, Amount: c.Amount}
 	matches := func(p Part) bool { return Money{Currency: p.Currency, Amount: p.Amount} == want }
-	return slices.ContainsFunc(parts, matches) || summaryAmount(parts) == want
-}
-
-// summaryAmount returns the amount of a payment's summary in the HTTP API: the total in the currency of
-// the first part that counts. Parts between two company accounts count only if there are no others.
-func summaryAmount(parts []Part) Money {
-	counted := slices.DeleteFunc(slices.Clone(parts), func(p Part) bool { return p.From.OfBank() && p.To.OfBank() })
-	if len(counted) == 0 {
-		counted = parts
-	}
-	for _, total := range TotalOf(counted) {
-		if total.Currency == counted[0].Currency {
-			return total
-		}
-	}
-	return Money{}
+	amount, currency := netting.Summary(appendNetted(nil, parts), Account.OfBank)
+	return slices.ContainsFunc(parts, matches) || Money{Currency: currency, Amount: amount} == want
 }

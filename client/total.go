@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"raftbank/internal/core/ledger"
+	"raftbank/internal/client/netting"
 )
 
 // Money is an amount in a currency.
@@ -18,32 +18,19 @@ type Money struct {
 // not matter. The parts must name their currencies, as those of a stored transfer do.
 func TotalOf(parts []Part) []Money {
 	var total []Money
-	for i, p := range parts {
+	netted := appendNetted(make([]netting.Part[Account], 0, 4), parts)
+	for _, p := range parts {
 		at, found := slices.BinarySearchFunc(total, p.Currency, func(m Money, c Currency) int { return cmp.Compare(m.Currency, c) })
 		if !found {
-			total = slices.Insert(total, at, Money{Currency: p.Currency})
-		}
-		counted := slices.ContainsFunc(parts[:i], func(q Part) bool { return q.From == p.From && q.Currency == p.Currency })
-		if !counted {
-			total[at].Amount, _ = total[at].Amount.Add(paidInNet(parts, p.From, p.Currency)) // 16 parts cannot overflow
+			total = slices.Insert(total, at, Money{Currency: p.Currency, Amount: netting.Total(netted, p.Currency)})
 		}
 	}
 	return total
 }
 
-// paidInNet returns how much more an account pays than it receives, or zero.
-func paidInNet(parts []Part, a Account, currency Currency) Amount {
-	var paid, received Amount
+func appendNetted(netted []netting.Part[Account], parts []Part) []netting.Part[Account] {
 	for _, p := range parts {
-		if p.Currency == currency && p.From == a {
-			paid, _ = paid.Add(p.Amount)
-		}
-		if p.Currency == currency && p.To == a {
-			received, _ = received.Add(p.Amount)
-		}
+		netted = append(netted, netting.Part[Account](p))
 	}
-	if paid.Cmp(received) <= 0 {
-		return Amount{}
-	}
-	return Amount(ledger.Amount(paid).MustSub(ledger.Amount(received)))
+	return netted
 }

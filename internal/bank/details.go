@@ -26,27 +26,12 @@ type Terms struct {
 
 func senderText(n *client.Note) SenderText { return SenderText{n.Reference, n.Date, n.Metadata} }
 
-// The client's released types have flat fields, so each needs a converter.
-
 func requestDetails(t *client.Transfer) Details {
 	return Details{SenderText: senderText(&t.Note), Terms: Terms{t.EffectiveDate, t.Overdraw, t.Force}}
 }
 
-func foundDetails(t *client.FoundTransfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
-}
-
-func visibleDetails(t *visibleTransfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
-}
-
-func refundDetails(r *client.RefundInfo) Details {
-	return Details{senderText(&r.Note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}, r.Actor}
-}
-
-func recordDetails(r *client.TransferRecord) Details {
-	note := client.ParseNote(r.Text)
-	return Details{senderText(&note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}, r.Actor}
+func storedDetails(note client.Note, t client.Terms) Details {
+	return Details{senderText(&note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
 }
 
 // EventDetails returns the details of an event's payment.

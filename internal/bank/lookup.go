@@ -37,7 +37,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 		return Payment{}, err
 	}
 	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note}
-	p := seenAs(who, &found, visibleDetails(&t), b.names(ctx, t.Parts))
+	p := seenAs(who, &found, storedDetails(t.Note, t.Terms), b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
 	roles := roleFinder{client: b.client}
 	p.Summary = summarize(who, &p, roles.of(ctx, p.Parts))
@@ -46,7 +46,7 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	}
 	for _, o := range t.Others {
 		p.Ambiguous = true
-		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.namedParts(ctx, o.Parts), client.TotalOf(o.Parts), visibleDetails(&o)})
+		p.Others = append(p.Others, OtherPayment{o.CommittedAt, b.namedParts(ctx, o.Parts), client.TotalOf(o.Parts), storedDetails(o.Note, o.Terms)})
 	}
 	return p, nil
 }

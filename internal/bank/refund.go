@@ -211,7 +211,7 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, RefundSummary{
 			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, UUID: r.Note.UUID(r.ID.String()), Status: r.Outcome, CommittedAt: r.CommittedAt,
-			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: refundDetails(&r),
+			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: storedDetails(r.Note, r.Terms),
 			SentID: who.VisibleSentID(&r.Note, r.ID.String()),
 		})
 	}

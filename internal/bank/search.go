@@ -54,7 +54,7 @@ func (b *Bank) searchPayments(ctx context.Context, who Caller, q client.SearchQu
 	names, items := b.names(namesCtx, all), make([]Payment, len(page.Transfers))
 	for i := range items {
 		t := &page.Transfers[i]
-		items[i] = seenAs(who, t, foundDetails(t), names)
+		items[i] = seenAs(who, t, storedDetails(t.Note, t.Terms), names)
 	}
 	if withRefunds {
 		if err := b.addRefunds(ctx, who, page.Transfers, items); err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/client/netting"
 	"raftbank/internal/core/shard"
 )
 
@@ -49,16 +50,18 @@ func (s Sums) Summarize(ctx context.Context, payments []Payment) error {
 // It is nil if the payment has no parts.
 func (p *Payment) PlainSummary() *Summary { return summarize(Caller{}, p, Roles{}) }
 
-// summarize returns the summary of a stored payment, or nil if it has no parts. A search by amount
-// must find its Amount; see summaryAmount in package client.
+// summarize returns the summary of a stored payment, or nil if it has no parts.
 func summarize(who Caller, p *Payment, roles Roles) *Summary {
 	if len(p.Parts) == 0 {
 		return nil
 	}
 	parts := countedParts(p.Parts, p.Parts)
-	s := &Summary{Currency: parts[0].Currency, Payers: payersOf(parts), Roles: roles}
-	change := netChange(parts, s.Currency, s.Payers...)
-	s.Amount = change.Neg(change).String()
+	var netted []netting.Part[string]
+	for _, part := range p.Parts {
+		netted = append(netted, netting.Part[string]{From: part.From, To: part.To, Amount: part.Amount.Units, Currency: part.Currency})
+	}
+	amount, currency := netting.Summary(netted, isCompany)
+	s := &Summary{Currency: currency, Payers: payersOf(parts), Amount: amount.String(), Roles: roles}
 	if p.RefundOf == "" {
 		s.From, s.To = partiesOf(parts)
 	} else {

@@ -43,7 +43,7 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 	r := &t.Record
 	r.Outcome = cmp.Or(holdOutcome(r.Shards), r.Outcome)
 	note := client.ParseNote(r.Text)
-	t.Details = recordDetails(r)
+	t.Details = storedDetails(client.ParseNote(r.Text), r.Terms)
 	t.SentID = who.VisibleSentID(&note, key.String())
 	t.Parts = b.namedParts(ctx, r.Parts)
 	if t.Parts == nil {

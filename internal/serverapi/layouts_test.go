@@ -108,10 +108,10 @@ func TestAnswersAreJSONByDefault(t *testing.T) {
 // of its flags.
 func TestCompactAnswersKeepTheirLayout(t *testing.T) {
 	want := map[string]string{
-		"Lookup":     "5f0581e7b7030173",
+		"Lookup":     "4bc640eecf0e9990",
 		"Accounts":   "4e67038357f7bb8f",
-		"DatedPage":  "438efce06aae126d",
-		"SearchPage": "c5724401e4673af8",
+		"DatedPage":  "f487a75c1bc7b2e2",
+		"SearchPage": "426c6800e3381c8e",
 	}
 	forEachAnswer(t, func(t *testing.T, a compactAnswer) {
 		bodies := a.Encode(Compact)

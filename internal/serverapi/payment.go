@@ -17,46 +17,37 @@ type Payment struct {
 	Hold     api.ID `json:"hold_id,omitzero"`
 	RefundOf api.ID `json:"refund_of,omitzero"`
 
-	Text  string    `json:"text,omitempty"` // client.ParseNote reads it
-	Actor api.Actor `json:"actor,omitzero"`
+	Text string `json:"text,omitempty"` // client.ParseNote reads it
 	// TextAt is set if Text and Actor may differ from the authoritative copy, and names the shard
 	// that has that copy.
 	TextAt int `json:"text_at,omitempty"`
 
-	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
-	Overdraw      bool   `json:"overdraw,omitempty"`
-	Forced        bool   `json:"forced,omitempty"` // it was sent with force
+	api.Terms
 }
 
 // HistoryLine returns the payment's fields of a statement line.
 func (p *Payment) HistoryLine() HistoryLine {
 	return HistoryLine{
-		ID:            IDText(p.ID),
-		Parts:         p.severalParts(),
-		CommitNs:      p.CommitNs,
-		Hold:          IDText(p.Hold),
-		RefundOf:      IDText(p.RefundOf),
-		Text:          p.Text,
-		TextAt:        p.TextAt,
-		Actor:         p.Actor,
-		EffectiveDate: p.EffectiveDate,
-		Overdraw:      p.Overdraw,
-		Forced:        p.Forced,
+		ID:       IDText(p.ID),
+		Parts:    p.severalParts(),
+		CommitNs: p.CommitNs,
+		Hold:     IDText(p.Hold),
+		RefundOf: IDText(p.RefundOf),
+		Text:     p.Text,
+		TextAt:   p.TextAt,
+		Terms:    p.Terms,
 	}
 }
 
 // ShardTransfer returns the payment's fields of the answer to a lookup.
 func (p *Payment) ShardTransfer() ShardTransfer {
 	return ShardTransfer{
-		Parts:         p.Parts,
-		Hold:          IDText(p.Hold),
-		RefundOf:      IDText(p.RefundOf),
-		Text:          p.Text,
-		TextAt:        p.TextAt,
-		Actor:         p.Actor,
-		EffectiveDate: p.EffectiveDate,
-		Overdraw:      p.Overdraw,
-		Forced:        p.Forced,
+		Parts:    p.Parts,
+		Hold:     IDText(p.Hold),
+		RefundOf: IDText(p.RefundOf),
+		Text:     p.Text,
+		TextAt:   p.TextAt,
+		Terms:    p.Terms,
 	}
 }
 

@@ -40,6 +40,7 @@ var pure = map[string][]string{
 	"internal/client/chart":     nil,
 	"internal/client/growth":    nil,
 	"internal/client/lane":      nil,
+	"internal/client/netting":   nil,
 	"internal/client/pastaudit": nil,
 	"internal/client/refund":    nil,
 	"internal/client/route":     nil,
