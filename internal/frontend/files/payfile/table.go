@@ -316,7 +316,7 @@ func (t *table) reordersColumns(cells []cell) bool {
 		namesAccount = namesAccount || r.isAccount()
 		differs = differs || place >= 0 && place != i || h.unit.isScaled()
 	}
-	return namesAccount && differs
+	return namesAccount && differs || t.directions(cells) == "><"
 }
 
 // isNumberedHeader reports whether cells are a header whose first column is "#". A tab after the #

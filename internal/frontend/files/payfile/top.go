@@ -1,6 +1,7 @@
 package payfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -62,7 +63,7 @@ func (t *table) headerCells(r row) ([]cell, byte) {
 			named++
 		}
 	}
-	likely := named > 1 || t.roleOf(at(words, 2)) == t.kind.money || r.text == strings.ToLower(r.text)
+	likely := named > 1 || t.directions(words) == "><" || t.roleOf(at(words, 2)) == t.kind.money || r.text == strings.ToLower(r.text)
 	if len(words) >= 3 && named == len(words) || len(words) == 3 && !hasDigit(r.text) && likely {
 		return words, ' '
 	}
@@ -127,10 +128,22 @@ func (t *table) headsTwoColumns(cells []cell, below []row) bool {
 // directions returns which of some cells name the payer (<) and the payee (>), in their order.
 func (t *table) directions(cells []cell) (order string) {
 	for _, c := range cells {
-		order += map[role]string{roleFrom: "<", roleTo: ">"}[t.roleOf(c)]
+		h := t.options.readHeading(c.text)
+		order += map[role]string{roleFrom: "<", roleTo: ">"}[cmp.Or(t.kind.roleOf(h), foreignSides[h.name])]
 	}
 	return order
 }
+
+// foreignSides give no column a role. They only show that a comment or a title is a header, which
+// a file that is read by position would otherwise contradict.
+var foreignSides = byWord(map[role]string{
+	roleFrom: `payor remitter originator zahler absender schuldner debitor debiteur payeur emetteur expediteur ordenante pagador
+		remitente deudor ordinante mittente debitore pagatore remetente devedor betaler opdrachtgever afzender nadawca platnik
+		zleceniodawca platce odesilatel fran fra avsandare betalare afsender avsender maksaja отправитель плательщик`,
+	roleTo: `nach empfaenger begunstigter glaubiger kreditor beneficiaire destinataire crediteur creancier beneficiario destinatario
+		acreedor receptor creditore ricevente credor favorecido recebedor naar ontvanger begunstigde odbiorca beneficjent prijemce
+		till til mottagare modtager mottaker saaja получатель`,
+})
 
 // readHeader finds the header and the titles above it, and sets the layout.
 func (t *table) readHeader() error {
