@@ -12,6 +12,7 @@
 //	*.tar.zst         data directories and backups that the script of the same name left behind
 //	corpus.txt        what it paid for each file of testdata/corpus; see TestCorpus
 //	files.tar.zst     banks in which those files are half paid or half reversed; see TestFilesResume
+//	batches.tar.zst   batches that are finished, killed, retried or undone; see TestBatchesContinue
 //	answers.tar.zst   a bank that has answered testdata/answers/requests.txt; see TestAnswers
 //	webhook.tar.zst   a bank and a sender's position; see TestWebhooksResume
 //	setup.tar.zst     generated configurations, a key and tokens; see setup_test.go

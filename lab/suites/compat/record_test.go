@@ -31,6 +31,7 @@ func TestRecord(t *testing.T) {
 	}
 	t.Run("corpus", func(t *testing.T) { corpusBank(t, p).payCorpus().write(t, r.file("corpus.txt")) })
 	t.Run("files", func(t *testing.T) { r.recordFiles(t, p) })
+	t.Run("batches", func(t *testing.T) { r.recordBatches(t, p) })
 	t.Run("answers", func(t *testing.T) { r.recordAnswers(t, p) })
 	t.Run("webhook", func(t *testing.T) { r.recordWebhook(t, p) })
 	t.Run("setup", func(t *testing.T) { r.recordSetup(t, p) })

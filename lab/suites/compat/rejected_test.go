@@ -17,30 +17,38 @@ func TestRefusedLinesOfAnOlderBatchArePaidOnce(t *testing.T) {
 	run := func(command string) string { return b.expect(0, "", command).Out }
 	b.write("w2.csv", b.read("w1.csv")+"INV-2,@world,otto:eur,7\n")
 
-	// This program offers the same lines without retry ids. A new export offers only its own line.
-	run("file-transfer oct.csv --batch oct --rejected oct-new.csv")
-	run("file-transfer sep.csv --batch sep --rejected sep-new.csv")
-	run("file-transfer w1.csv --batch w1 --global-ids --rejected w1-new.csv")
-	run("file-transfer w2.csv --batch w2 --global-ids --rejected w2-new.csv")
-	require.Contains(t, b.read("oct-new.csv"), "\n@world,gus:eur,7,,,,\n")
-	require.Contains(t, b.read("w1-new.csv"), "\n@world,nell:eur,7,,,,INV-1\n")
-	require.Contains(t, b.read("w2-new.csv"), "\n# @world,nell:eur,7,,,,INV-1, ")
-
-	// All rejected files together pay each line once. The release has paid its own for sep.csv.
+	// A new export has a line that the release refused, and one that this program refuses.
+	run("file-transfer w2.csv --batch w2 --global-ids")
 	for _, payee := range []string{"gus:eur", "nell:eur", "otto:eur"} {
 		run("account open --currency EUR " + payee)
 	}
-	run("file-transfer oct-old.csv --batch oct-again")
-	run("file-transfer oct-new.csv --batch oct-again")
-	run("file-transfer sep-new.csv --batch sep-again")
-	run("file-transfer w1-new.csv --batch w1-again")
-	run("file-transfer w1-old.csv --batch w1-again")
-	run("file-transfer w2-new.csv --batch w2-again")
-	for _, payee := range []string{"gus:eur", "nell:eur", "otto:eur", "ida:eur"} {
-		var account struct{ Balance string }
-		b.ask(&account, "balance", payee)
-		require.Equal(t, "700", account.Balance, payee)
+	retryAll := func() {
+		run("file-transfer oct.csv --batch oct --retry")
+		run("file-transfer sep.csv --batch sep --retry")
+		run("file-transfer w1.csv --batch w1 --global-ids --retry")
+		run("file-transfer w2.csv --batch w2 --global-ids --retry")
 	}
+	balances := func() map[string]string {
+		all := map[string]string{}
+		for _, payee := range []string{"gus", "ida", "nell", "otto"} {
+			var account struct{ Balance string }
+			b.ask(&account, "balance", payee+":eur")
+			all[payee] = account.Balance
+		}
+		return all
+	}
+
+	// --retry leaves the release's lines to their rejected files. That of sep.csv has paid Ida.
+	retryAll()
+	require.Equal(t, map[string]string{"gus": "0", "ida": "700", "nell": "0", "otto": "700"}, balances())
+
+	// Such a file runs only under the batch name that it gives, and pays each line once.
+	b.expect(2, "nothing was sent", "file-transfer sep-old.csv --batch other")
+	run("file-transfer oct-old.csv --batch oct-again")
+	run("file-transfer sep-old.csv --batch sep-again")
+	run("file-transfer w1-old.csv --batch w1-again")
+	retryAll()
+	require.Equal(t, map[string]string{"gus": "700", "ida": "700", "nell": "700", "otto": "700"}, balances())
 
 	// The retry of the new batch is found by the id that was refused.
 	require.Contains(t, run("find INV-2"), "otto:eur")

@@ -60,6 +60,7 @@ const (
 	release03  release = "4514a13"
 	release05  release = "97e20a1"
 	release07  release = "ffe1d50"
+	release08  release = "605af36"
 	release010 release = "97364a0"
 )
 
