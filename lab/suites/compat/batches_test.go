@@ -24,7 +24,7 @@ func TestBatchesContinue(t *testing.T) {
 				b := newBankOf(t, current, oneServerEach)
 				b.unpack(r.file("batches.tar.zst"))
 				b.do("start")
-				if r.before(t, release010) {
+				if !release010.before(t, r) {
 					b.repeatUndos()
 				}
 				way(b)
@@ -33,7 +33,7 @@ func TestBatchesContinue(t *testing.T) {
 	}
 }
 
-// repeatUndos stops the rejected files of the batches that were undone, which 0.9.0 did not do.
+// repeatUndos stops the rejected files of the batches that were undone, which 0.10.0 did not do.
 func (b *bank) repeatUndos() {
 	for _, kind := range batchKinds {
 		b.expect(0, "", "reverse --file "+storedBatch{kind, undone}.args())
