@@ -9,7 +9,6 @@ import (
 
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 )
@@ -162,7 +161,7 @@ func (q *AccountQuery) request() (r query.AccountsArgs, err error) {
 	if err := q.checkSearch(); err != nil {
 		return r, err
 	}
-	o := wire.AccountOptions{Metadata: true, ByState: q.State != "", Overdrawn: q.Overdrawn}
+	o := query.AccountOptions{Metadata: true, ByState: q.State != "", Overdrawn: q.Overdrawn}
 	o.State, err = parseState(cmp.Or(q.State, AccountOpen), "read")
 	list := query.AccountList{Options: o, Currency: shard.CurrencyOf(q.Currency), Cursor: q.After}
 	return query.AccountsArgs{Prefix: q.Prefix, AccountList: list}, err

@@ -315,21 +315,21 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsAr
 
 // identityOnly requests only the number, name and currency of an account, which the client caches.
 // The other fields of the answer may be empty.
-var identityOnly = wire.AccountOptions{Identity: true}
+var identityOnly = query.AccountOptions{Identity: true}
 
 // Describe returns the current name, currency, state, balances and metadata of accounts, sorted by
 // number. Accounts that do not exist are left out.
 //
 // Errors: ErrClosed, ErrUnavailable.
 func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountInfo, error) {
-	return c.describe(ctx, wire.AccountOptions{Metadata: true}, accounts...)
+	return c.describe(ctx, query.AccountOptions{Metadata: true}, accounts...)
 }
 
-func (c *Client) describe(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
+func (c *Client) describe(ctx context.Context, o query.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
 	return withCurrentTable(c, func(c *Client) ([]AccountInfo, error) { return c.describeInView(ctx, o, accounts...) })
 }
 
-func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
+func (c *Client) describeInView(ctx context.Context, o query.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
 	byShard := map[shard.ID][]shard.Account{}
 	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
 		if s, ok := c.routes.Shard(shard.Account(a)); ok {

@@ -183,7 +183,7 @@ func (r namesReader) addMetadata(ctx context.Context, infos []AccountInfo) error
 			changed = append(changed, shard.Account(infos[i].Number()))
 		}
 	}
-	described, err := r.lookUp(ctx, query.AccountsArgs{Accounts: changed}, wire.AccountOptions{Metadata: true, Compact: true})
+	described, err := r.lookUp(ctx, query.AccountsArgs{Accounts: changed}, query.AccountOptions{Metadata: true, Compact: true})
 	metadata := make(map[string]*Metadata, len(described))
 	for i := range described {
 		metadata[described[i].Account] = described[i].Metadata
@@ -195,7 +195,7 @@ func (r namesReader) addMetadata(ctx context.Context, infos []AccountInfo) error
 }
 
 // lookUp queries the cluster for accounts by name or number.
-func (r namesReader) lookUp(ctx context.Context, q query.AccountsArgs, o wire.AccountOptions) ([]AccountInfo, error) {
+func (r namesReader) lookUp(ctx context.Context, q query.AccountsArgs, o query.AccountOptions) ([]AccountInfo, error) {
 	if len(q.Names)+len(q.Accounts) == 0 { // such a query would list all accounts
 		return nil, nil
 	}

@@ -110,7 +110,7 @@ func TestAnAccountThatChangesDuringASearchIsCheckedAgain(t *testing.T) {
 		// Both accounts change while the server scans, but only one stops matching.
 		home := b.c.homeOf("m")
 		v := &view.View{State: b.bank.State(home), Index: b.bank.Search[home]}
-		scan := must(replica.HandleQuery(v, &wire.QueryRequest{Kind: query.AccountSearch.Number, Strong: true, Text: `{"metadata":{"crm":"1"}}`})).(*view.Scan)
+		scan := must(replica.HandleQuery(v, query.AccountSearch.With(query.AccountSearchArgs{Query: `{"metadata":{"crm":"1"}}`}).Message(wire.Header{}, true))).(*view.Scan)
 		change := func(a Account, m Metadata) {
 			require.NoError(t, b.c.ChangeAccount(t.Context(), a, Settings{Version: 1, State: AccountOpen, Metadata: &m}))
 		}

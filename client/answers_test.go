@@ -5,19 +5,13 @@ import (
 	"reflect"
 	"testing"
 
-	"raftbank/api"
 	"raftbank/internal/serverapi"
 )
 
 // TestAnswersHaveTheServersFields checks that the client decodes every field that a server sends,
-// including those of nested types. These are the types that differ between the two.
+// including those of nested types. Only History differs between the two.
 func TestAnswersHaveTheServersFields(t *testing.T) {
-	for _, c := range []struct{ server, client any }{
-		{serverapi.History{}, History{}}, {serverapi.ShardAudit{}, api.ShardAudit{}},
-	} {
-		server := reflect.TypeOf(c.server)
-		compareJSON(t, server.Name(), server, reflect.TypeOf(c.client))
-	}
+	compareJSON(t, "History", reflect.TypeFor[serverapi.History](), reflect.TypeFor[History]())
 }
 
 // compareJSON reports each part of the server's type that the client's type encodes differently.

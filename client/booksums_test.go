@@ -145,7 +145,7 @@ func (k *sumsCheck) compareUsersOfDefaultSums(stage string, q serverapi.ReportQu
 func (k *sumsCheck) journal(v *view.View, q serverapi.ReportQuery) (lines []serverapi.JournalLine) {
 	q.Limit = 3
 	for more := true; more; more = q.Row != 0 {
-		page := scanPage[serverapi.JournalPage](k.t, v, wire.QueryRequest{Kind: query.Journal.Number, Text: string(view.Encode(q))})
+		page := scanPage(k.t, v, query.Journal.With(query.ReportArgs{Query: query.Encode(q)}))
 		lines = append(lines, page.Lines...)
 		q.Row = page.Next
 	}
@@ -159,8 +159,8 @@ func (k *sumsCheck) someTime() int64 {
 	return min(row.DateNs()+k.random.Int64N(3), s.FinalBeforeNs()) - 1
 }
 
-func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
-	scan := ok[any](t)(replica.HandleQuery(v, &m)).(*view.Scan)
+func scanPage[T any](t *testing.T, v *view.View, request query.Request[T]) T {
+	scan := ok[any](t)(replica.HandleQuery(v, request.Message(wire.Header{}, false))).(*view.Scan)
 	scan.Run(v.State.Archive())
 	return ok[T](t)(view.Decode[T](view.Encode(ok[any](t)(scan.Answer(v)))))
 }
@@ -169,7 +169,7 @@ func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
 func (k *sumsCheck) trial(q serverapi.ReportQuery) map[serverapi.TrialKey][3]int64 {
 	lines := map[serverapi.TrialKey][3]int64{}
 	for more := true; more; more = q.Row != 0 {
-		page := scanPage[serverapi.TrialPage](k.t, &k.cached, wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
+		page := scanPage(k.t, &k.cached, query.TrialBalance.With(query.ReportArgs{Query: query.Encode(q)}))
 		for _, s := range page.Sums {
 			l := lines[s.TrialKey]
 			lines[s.TrialKey] = [3]int64{l[0] + s.Opening.Int64(), l[1] + s.Debits.Int64(), l[2] + s.Credits.Int64()}
@@ -222,10 +222,10 @@ func withSide(sums [3]int64, side ledger.Side, during bool) [3]int64 {
 
 // dated returns an account's net debit after a span, and its debits and credits in it.
 func (k *sumsCheck) dated(a shard.Account, q serverapi.ReportQuery) (sums [3]int64) {
-	m := wire.QueryRequest{Kind: query.Dated.Number, Account: a, Currency: shard.CurrencyOf(Currency("EUR"))}
+	args := query.DatedArgs{Account: a, Currency: shard.CurrencyOf(Currency("EUR"))}
 	for more := true; more; more = q.Row != 0 {
-		m.Text = string(view.Encode(q))
-		page := scanPage[serverapi.DatedPage](k.t, &k.cached, m)
+		args.Query = query.Encode(q)
+		page := scanPage(k.t, &k.cached, query.Dated.With(args))
 		sums = [3]int64{sums[0] - page.Later.Int64(), sums[1] + page.Debits.Int64(), sums[2] + page.Credits.Int64()}
 		q.Row = page.Next
 	}
@@ -249,28 +249,28 @@ func scannedBalance(s *ledger.State, account shard.Account, span *ledger.Span) (
 
 // past returns some accounts as they were at a time, in JSON.
 func (k *sumsCheck) past(v *view.View, accounts []shard.Account, atNs int64) string {
-	m := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: accounts, Text: fmt.Sprint(atNs)}
+	args := query.PastAccountsArgs{Accounts: accounts, AtNs: atNs}
 	for {
-		page := scanPage[serverapi.PastAccounts](k.t, v, m)
+		page := scanPage(k.t, v, query.PastAccounts.With(args))
 		if page.Next == "" {
 			return string(view.Encode(page))
 		}
-		m.Cursor = page.Next
+		args.Cursor = page.Next
 	}
 }
 
 // period returns the newest lines before a time, or nil if the shard does not have the account.
 func (k *sumsCheck) period(v *view.View, a shard.Account, toNs int64) (lines []HistoryLine) {
 	const wanted = 3
-	m := wire.QueryRequest{Kind: query.Period.Number, Account: a, Currency: shard.CurrencyOf(Currency("EUR")), Text: string(query.Between(0, toNs))}
-	if _, has := v.State.Share(a, m.Currency); !has {
+	args := query.PeriodArgs{Account: a, Currency: shard.CurrencyOf(Currency("EUR")), Period: query.Interval{ToNs: toNs}}
+	if _, has := v.State.Share(a, args.Currency); !has {
 		return nil
 	}
-	for more := true; more; more = m.Cursor != "" && len(lines) < wanted {
-		m.Limit = uint32(wanted - len(lines))
-		page := scanPage[serverapi.Period](k.t, v, m)
+	for more := true; more; more = args.Cursor != "" && len(lines) < wanted {
+		args.Limit = uint32(wanted - len(lines))
+		page := scanPage(k.t, v, query.Period.With(args))
 		lines = append(lines, page.Lines...)
-		m.Cursor = page.Next
+		args.Cursor = page.Next
 	}
 	return lines
 }

@@ -90,11 +90,7 @@ func (k *chartCache) unready(shards []shard.ID, level uint32) []shard.ID {
 // askChart makes a linearizable read of one cluster's copy. Unless finalNs is 0, the cluster first
 // waits briefly for that time to become final.
 func (b Books) askChart(ctx context.Context, s shard.ID, finalNs int64) (chart.Copy, error) {
-	var q query.AtTime
-	if finalNs != 0 {
-		q.At = query.At(finalNs)
-	}
-	answer, err := conn.Query(ctx, b.c.view, s, 0, query.Chart.With(q))
+	answer, err := conn.Query(ctx, b.c.view, s, 0, query.Chart.With(query.AtTime{AtNs: finalNs}))
 	if err != nil {
 		return chart.Copy{}, err
 	}

@@ -159,7 +159,7 @@ func (b Books) mergedStart(ctx context.Context, a Account, o *HistoryOptions) (a
 		return at, b.requireClusters(ctx, slices.Collect(maps.Keys(at.Cursors)), o.Cursor)
 	}
 	finalities, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (serverapi.Finality, error) {
-		return conn.Query(ctx, b.c.view, s, 0, query.Finality.With(query.AtTime{At: query.At(0)}))
+		return conn.Query(ctx, b.c.view, s, 0, query.Finality.With(query.AtTime{}))
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return at, err
@@ -208,7 +208,7 @@ func (b Books) refill(ctx context.Context, at *mergedCursor, readers []*shareRea
 				Account: shard.Account(at.Account), Currency: shard.CurrencyOf(at.Currency), Cursor: at.Cursors[r.shard], Limit: uint32(2 * limit),
 				Encoding: serverapi.Compact,
 			}
-			return conn.Query(ctx, b.c.view, r.shard, 0, query.Period.With(query.PeriodArgs{StatementArgs: page, Period: query.Between(at.FromNs, at.ToNs)}))
+			return conn.Query(ctx, b.c.view, r.shard, 0, query.Period.With(query.PeriodArgs{StatementArgs: page, Period: query.Interval{FromNs: at.FromNs, ToNs: at.ToNs}}))
 		})
 		if err := cmp.Or(errs...); err != nil {
 			return nil, err

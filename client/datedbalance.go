@@ -82,7 +82,7 @@ func (b Books) dated(ctx context.Context, a Account, currency Currency, q server
 // datedPage asks a cluster for a page of the account in args, once q.KnownNs is final there.
 func (b Books) datedPage(ctx context.Context, s shard.ID, q serverapi.ReportQuery, args query.DatedArgs) (serverapi.DatedPage, error) {
 	args.Query = query.Encode(q)
-	args.At = query.At(q.KnownNs)
+	args.AtNs = q.KnownNs
 	args.Encoding = serverapi.Compact
 	request := query.Dated.With(args)
 	page, err := conn.Query(ctx, b.c.view, s, 0, request)

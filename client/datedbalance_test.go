@@ -112,7 +112,9 @@ func TestDatedBalanceHasAPaymentThatIsStillPrepared(t *testing.T) {
 		"the leader waits": func(*wire.QueryRequest) {},
 		"the leader refuses the first request": func(q *wire.QueryRequest) {
 			if q.Kind == query.Dated.Number {
-				q.Cursor, q.Names = "", nil
+				args := query.Dated.Args(q)
+				args.AtNs = 0
+				*q = *query.Dated.With(args).Message(q.Header, q.Strong)
 			}
 		},
 	} {

@@ -39,7 +39,7 @@ func wantTopUps(t *testing.T, events []Event, n int) {
 // asksForALaterPage reports whether a request is for events of the first cluster after its first page.
 func asksForALaterPage(m wire.Message) bool {
 	q, ok := m.(*wire.QueryRequest)
-	return ok && q.Kind == query.Events.Number && len(q.Cursor) > 3
+	return ok && q.Kind == query.Events.Number && len(query.Events.Args(q).Cursor) > 3
 }
 
 func TestBulkReadsAheadOnlyWithinACall(t *testing.T) {

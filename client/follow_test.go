@@ -113,7 +113,7 @@ func TestFirstCallAfterSplit(t *testing.T) {
 			infos, err := c.Describe(ctx, 1, 9, 11)
 			return len(infos), err
 		}},
-		{"audit", "true 200 C3 5", func(ctx context.Context, c *Client) (any, error) {
+		{"audit", "true 200 C3 6", func(ctx context.Context, c *Client) (any, error) {
 			a, err := c.Audit(ctx)
 			if a.Error != nil {
 				return nil, a.Error

@@ -155,7 +155,7 @@ func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.Serve
 	args := query.ByID{ID: ledger.TransferID(id), Encoding: serverapi.Compact}
 	pages := refundpages.Of(ctx)
 	if pages != nil && server == 0 {
-		args.WithRefunds = 1
+		args.WithRefunds = true
 	}
 	found, err := conn.Query(ctx, c.view, s, server, query.Transfer.With(args))
 	if err != nil {

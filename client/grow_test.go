@@ -117,7 +117,7 @@ func TestGrowRefusals(t *testing.T) {
 		{CodeRefused, "C2 is at format level", func(n *network, s *Split) {
 			s.Parent, n.editReply = 1, func(to shard.ServerID, r *wire.Reply) error {
 				if to == 4 && len(r.Results) == 1 {
-					r.SetLevel(ledger.LevelFirst)
+					r.Level = ledger.LevelFirst
 				}
 				return nil
 			}

@@ -84,7 +84,7 @@ type HistoryOptions struct {
 	// As with a period, a page can then be short and still have a Next.
 	Posted bool
 
-	period query.Interval // empty for the whole statement
+	period *query.Interval // nil for the whole statement
 }
 
 // History returns a page of an account's statement, newest line first. Each line is a change of the
@@ -165,7 +165,7 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 	if !o.To.IsZero() {
 		toNs = conn.UnixNs(o.To)
 	}
-	period.period = query.Between(conn.UnixNs(o.From), toNs)
+	period.period = &query.Interval{FromNs: conn.UnixNs(o.From), ToNs: toNs}
 	return c.historyPage(ctx, cluster, a, period)
 }
 
@@ -178,8 +178,8 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 			Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency),
 			Encoding: serverapi.Compact,
 		}
-		if o.period != "" {
-			p, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Period.With(query.PeriodArgs{StatementArgs: q, Period: o.period}))
+		if o.period != nil {
+			p, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Period.With(query.PeriodArgs{StatementArgs: q, Period: *o.period}))
 			return historyFrom(&p), err
 		}
 		h, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Statement.With(q))
@@ -194,7 +194,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 		return out, err
 	}
 	out = first
-	for began := time.Now(); out.Next != "" && len(out.Lines) < o.Limit && (o.period == "" || time.Since(began) < scanBound); {
+	for began := time.Now(); out.Next != "" && len(out.Lines) < o.Limit && (o.period == nil || time.Since(began) < scanBound); {
 		more, err := page(from, o.Limit-len(out.Lines), out.Next)
 		if err != nil {
 			if errors.As(err, &out.Error) {

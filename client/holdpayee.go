@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // The payee's cluster takes no part in a hold, so the client itself refuses a hold that its payee
@@ -43,7 +43,7 @@ func isFoundClosed(ctx context.Context, c *Client, a Account) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.holdWait)
 	defer cancel()
-	infos, _ := c.describe(ctx, wire.AccountOptions{}, a)
+	infos, _ := c.describe(ctx, query.AccountOptions{}, a)
 	return len(infos) == 1 && infos[0].State == AccountClosed
 }
 

@@ -129,7 +129,7 @@ func TestRetryOfAnAmbiguousHoldKeepsItsOutcome(t *testing.T) {
 func TestCardsWorkWithoutAnotherCluster(t *testing.T) {
 	dropLookups := func(m wire.Message) bool {
 		q, ok := m.(*wire.StatusRequest)
-		return ok && q.IsLookup()
+		return ok && q.Lookup
 	}
 	refuseLookups := func(_ shard.ServerID, m wire.Message) string {
 		if dropLookups(m) {

@@ -16,6 +16,7 @@ import (
 // enforce makes the servers check rights that the client does not know, as after a change of its token.
 func (n *network) enforce(rights keys.Rights) {
 	n.set(func() {
+		n.refusalCode = wire.CodeMissingRight
 		n.refuse = func(_ shard.ServerID, m wire.Message) string { return transport.Refusal("app", rights, m) }
 	})
 }
@@ -68,6 +69,7 @@ func TestLeaderRefusesForARight(t *testing.T) {
 		raiseLevel(t, c)
 		payment := pay(t, c, NewID(), testPart{from: 1, to: 11, amount: 5})
 		n.set(func() {
+			n.refusalCode = wire.CodeMissingRight
 			n.refuse = func(to shard.ServerID, m wire.Message) string {
 				if p, ok := m.(*wire.PrepareRequest); ok && to == n.bank.Leaders[2] {
 					return "transfer " + ledger.Operation(p.Records).ID().String() + ": the right refund cannot pay from @world"

@@ -35,7 +35,8 @@ type network struct {
 	// founding changes the answer to the query with which a connection begins.
 	founding func(*wire.Reply)
 	// refuse returns the text with which a server rejects a request, or "".
-	refuse func(to shard.ServerID, m wire.Message) string
+	refuse      func(to shard.ServerID, m wire.Message) string
+	refusalCode wire.Code // of the replies that refuse causes
 	// latency delays every reply.
 	latency time.Duration
 }
@@ -146,7 +147,7 @@ func (c *memoryConn) Send(ms ...wire.Message) error {
 		}
 		if c.n.refuse != nil {
 			if why := c.n.refuse(c.server, m); why != "" {
-				c.replies <- &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusBadRequest, Text: why}
+				c.replies <- &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusBadRequest, Code: c.n.refusalCode, Text: why}
 				continue
 			}
 		}

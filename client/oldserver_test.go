@@ -14,14 +14,14 @@ import (
 	"raftbank/internal/serverapi/opsapi"
 )
 
-// startOldServer returns the bank of one server that answers a Hello as 0.7.0 does: its nonce has no marks.
+// startOldServer returns the bank of one server whose protocol is too old.
 func startOldServer(t *testing.T) *shard.Topology {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	bank := &shard.Topology{Clusters: []shard.Cluster{
 		{Shard: 1, Range: shard.Range{First: 1, Last: 9}, Servers: []shard.Server{{ID: 1, Addr: l.Addr().String()}}},
 	}}
-	reply := wire.Append(nil, &wire.HelloReply{Server: 1, Shard: 1, Placement: shard.FirstVersion, Topology: *bank})
+	reply := wire.Append(nil, &wire.HelloReply{Protocol: wire.MinProtocol - 1, Server: 1, Shard: 1, Placement: shard.FirstVersion, Topology: *bank})
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {

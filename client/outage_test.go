@@ -154,10 +154,10 @@ func waitForC2(_ shard.ServerID, r *wire.Reply) error {
 	switch {
 	case len(r.Balances) > 0 && r.Balances[0].Account == 1:
 		*r = wire.Reply{Request: r.Request, Status: wire.StatusBusy}
-		r.SetAwaited(2)
+		r.Awaited = 2
 	case len(r.Results) > 0 && r.Results[0].Reason == ledger.ReasonInsufficientFunds:
 		r.Results[0] = wire.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut}
-		r.SetAwaited(2)
+		r.Awaited = 2
 	}
 	return nil
 }

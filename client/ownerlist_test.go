@@ -18,7 +18,7 @@ func TestOnlyAListOfAnOwnerAsksForMetadata(t *testing.T) {
 			b.set(func() {
 				b.lose = func(m wire.Message) bool {
 					if q, ok := m.(*wire.QueryRequest); ok && q.Kind == query.Accounts.Number {
-						asked = append(asked, q.AccountOptions().Metadata)
+						asked = append(asked, query.Accounts.Args(q).Options.Metadata)
 					}
 					return false
 				}

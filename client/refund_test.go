@@ -178,7 +178,7 @@ func TestReversalRefusedOnAClusterThatItsCopySkips(t *testing.T) {
 		rest, _ := ledger.NewRefund(ledger.TransferID(q.ID), paid, []ledger.Amount{{}, ledger.Units(4)})
 		n.set(func() {
 			n.editReply = func(to shard.ServerID, r *wire.Reply) error {
-				if to == n.bank.Leaders[2] && r.Level() >= ledger.LevelFacts { // the last answer to the lookup
+				if to == n.bank.Leaders[2] && r.Level >= ledger.LevelFacts { // the last answer to the lookup
 					n.editReply = nil
 					n.bank.Handle(n.bank.Leaders[1], &wire.TransferRequest{Records: partial})
 					n.bank.Handle(n.bank.Leaders[2], &wire.TransferRequest{Records: rest.AsReversal()})

@@ -207,9 +207,9 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 		switch {
 		case err != nil:
 			return err
-		case status.Reply.Level() < ledger.LevelFacts:
+		case status.Reply.Level < ledger.LevelFacts:
 			return errRefundsNeedUpgrade("refunds")
-		case status.Reply.Level() < ledger.LevelCorrections && r.plan.HasCompanyParts():
+		case status.Reply.Level < ledger.LevelCorrections && r.plan.HasCompanyParts():
 			return errRefundsNeedUpgrade("refunds of parts between company accounts")
 		case len(status.Reply.Results) > 0:
 			answers[i] = status.Reply.Results[0]

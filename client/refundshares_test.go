@@ -162,7 +162,7 @@ func TestCopyOnAnotherCluster(t *testing.T) {
 			q.Allow = func(Account) error {
 				b.set(func() {
 					b.editReply = func(to shard.ServerID, r *wire.Reply) error {
-						if to == b.bank.Leaders[last] && r.Level() >= ledger.LevelFacts && len(r.Results) == 1 {
+						if to == b.bank.Leaders[last] && r.Level >= ledger.LevelFacts && len(r.Results) == 1 {
 							b.editReply = nil
 							if last == 1 {
 								last = b.bank.Split(1)

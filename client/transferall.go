@@ -75,7 +75,7 @@ func (c *Client) checkAll(ctx context.Context, t *Transfer) error {
 		if err != nil {
 			return err
 		}
-		if r.Reply.Level() < ledger.LevelFacts {
+		if r.Reply.Level < ledger.LevelFacts {
 			return invalid("the transfer has the amount \"all\"" + needsUpgrade)
 		}
 	}

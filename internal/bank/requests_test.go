@@ -26,8 +26,7 @@ func (m market) countQueries(kind wire.QueryKind) *atomic.Int64 {
 func (m market) separateRefunds() {
 	m.served.Intercept(func(request wire.Message) {
 		if q, ok := request.(*wire.QueryRequest); ok && q.Kind == query.Transfer.Number {
-			q.Limit = 0
-			q.Names = nil
+			*q = *query.Transfer.With(query.ByID{ID: query.Transfer.Args(q).ID}).Message(q.Header, q.Strong)
 		}
 	})
 }

@@ -47,25 +47,6 @@ type ServerInDoubt struct {
 	Total     int               `json:"total"`
 }
 
-// ShardAudit is one cluster's part of an audit.
-type ShardAudit struct {
-	Shard      int     `json:"shard"`
-	Cluster    string  `json:"cluster"`
-	Server     int     `json:"server"` // the server that answered
-	Accounts   uint64  `json:"accounts"`
-	Totals     []Total `json:"totals"`     // at the cut
-	Unfinished int     `json:"unfinished"` // cross-cluster transfers in progress at the cut; Totals includes them
-	CutIndex   uint64  `json:"cut_index"`  // the Raft log index of the cut
-	CutRows    uint64  `json:"cut_rows"`   // the number of history rows before the cut
-	// InheritedRows is how many of those rows the cluster shares with its parent, if a split
-	// created it.
-	InheritedRows uint64 `json:"inherited_rows,omitempty"`
-	// BookNs is the cluster's book time, at the cut or later.
-	BookNs int64 `json:"book_time_ns,omitempty"`
-
-	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
-}
-
 // Accounts is the answer to a query for accounts, or one page of a list of them.
 type Accounts struct {
 	Accounts []Account `json:"accounts"`
@@ -84,7 +65,7 @@ type Identity struct {
 	Currency string `json:"currency,omitempty"`
 }
 
-// Identities answer a query for accounts with wire.AccountOptions.Identity.
+// Identities answer a query for accounts with query.AccountOptions.Identity.
 type Identities struct {
 	Accounts []Identity `json:"accounts"`
 }

@@ -9,6 +9,7 @@ import (
 type (
 	Account         = api.AccountInfo
 	Part            = api.Part
+	ShardAudit      = api.ShardAudit
 	DatastoreQuery  = opsapi.DatastoreQuery
 	Entry           = api.Entry
 	Freshness       = api.Freshness

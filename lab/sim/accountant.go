@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/session"
@@ -107,10 +106,7 @@ func (l *workload) drawChartEntry() ledger.ChartEntry {
 // copies to the callback. It passes nil if any of the reads fails. If finalNs is not 0, the client
 // is waiting for that moment to become final.
 func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
-	table, q := c.view().Map(), wire.QueryRequest{Kind: query.Chart.Number}
-	if finalNs != 0 {
-		q.Text = strconv.FormatInt(finalNs, 10)
-	}
+	table, q := c.view().Map(), *query.Chart.With(query.AtTime{AtNs: finalNs}).Message(wire.Header{}, false)
 	copies := make([]chart.Copy, len(table.Shards()))
 	open, failed := len(copies), false
 	for i, s := range table.Shards() {

@@ -257,8 +257,8 @@ func (k *cardChecker) readIsRight(reply *wire.Reply) {
 		want.sums.Held = want.sums.Held.MustSub(want.frees)
 	}
 	// The sums must match exactly only if nothing was prepared at the read index.
-	if want.prepared == 0 && got.Sums != want.sums || less(want.sums.Held, got.Held) || reply.Cap(0) != want.limit {
-		k.w.fail(CheckReads, "a read at index %d shows %+v with the cap %q, the model says %+v", reply.Applied, got, reply.Cap(0), want)
+	if want.prepared == 0 && got.Sums != want.sums || less(want.sums.Held, got.Held) || got.MaxBalance != want.limit {
+		k.w.fail(CheckReads, "a read at index %d shows %+v with the cap %q, the model says %+v", reply.Applied, got, got.MaxBalance, want)
 	}
 }
 

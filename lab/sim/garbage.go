@@ -60,15 +60,15 @@ func (l *workload) floodWithQueries() {
 	}
 	h := l.w.header(l.rng.Uint64(), s.shard)
 	l.w.hashEvent('c', uint64(s.id), h.Request, nil)
-	kind, limit := query.Statement.Number, uint32(50)
-	if pick(l.rng, []bool{false, true}) { // lists wait, but too many requests for rows are refused
-		kind, limit = query.Rows.Number, 1000
-	}
+	rows := pick(l.rng, []bool{false, true}) // lists wait, but too many requests for rows are refused
 	for range 100 {
 		h.Request++
-		s.receive(input{Conn: liarConn, Message: &wire.QueryRequest{
-			Header: h, Kind: kind, Strong: l.rng.chance(0.5), Account: pick(l.rng, l.accounts), Limit: limit,
-		}})
+		strong := l.rng.chance(0.5)
+		m := query.Statement.With(query.StatementArgs{Account: pick(l.rng, l.accounts), Limit: 50}).Message(h, strong)
+		if rows {
+			m = query.Rows.With(query.RowsArgs{Limit: 1000}).Message(h, strong)
+		}
+		s.receive(input{Conn: liarConn, Message: m})
 	}
 }
 

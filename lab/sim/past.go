@@ -2,8 +2,6 @@ package sim
 
 import (
 	"encoding/json"
-	"fmt"
-	"strconv"
 
 	"raftbank/internal/client/pastaudit"
 	"raftbank/internal/client/session"
@@ -170,7 +168,8 @@ func (l *workload) handleQueryResult(c *clientProc, s *submission, r *session.Re
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
 		body = r.Reply.Body
 	}
-	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(s.query.Kind == query.Period.Number && s.query.Account.OfBank() && s.query.Cursor == "") {
+	period := query.Period.Args(s.query) // empty for another kind
+	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(period.Account.OfBank() && period.Cursor == "") {
 		// All queries are valid. The only permitted refusal is for the first page of a company
 		// account's statement, because the shard may have no share of that account.
 		l.w.fail(CheckPast, "%s: %s was refused as a bad request, although the query is valid: %s", c.name(), s.name(), r.Reply.Text)
@@ -234,7 +233,7 @@ func (l *workload) takeRound(c *clientProc, a *pastAudit, bodies [][]byte) bool 
 
 // readPastBalances reads balances at a past time, and records them unless they are provisional.
 func (l *workload) readPastBalances(c *clientProc, f pastBalanceResult, cursor string) {
-	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
+	q := *query.PastAccounts.With(query.PastAccountsArgs{Accounts: f.asked, AtNs: f.atNs, Cursor: cursor}).Message(wire.Header{}, false)
 	l.query(c, f.place, q, func(body []byte) {
 		var page serverapi.PastAccounts
 		switch {
@@ -253,10 +252,9 @@ func (l *workload) readPastBalances(c *clientProc, f pastBalanceResult, cursor s
 
 // readPastStatement reads a period's statement from cursor on, and records it after the last page.
 func (l *workload) readPastStatement(c *clientProc, f *periodResult, cursor string) {
-	q := wire.QueryRequest{
-		Kind: query.Period.Number, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,
-		Text: fmt.Sprint(f.fromNs, f.toNs), Limit: uint32(l.historians.rng.between(1, 40)),
-	}
+	page := query.StatementArgs{Account: f.account.account, Currency: f.account.currency, Cursor: cursor, Limit: uint32(l.historians.rng.between(1, 40))}
+	args := query.PeriodArgs{StatementArgs: page, Period: query.Interval{FromNs: f.fromNs, ToNs: f.toNs}}
+	q := *query.Period.With(args).Message(wire.Header{}, false)
 	l.query(c, f.place, q, func(body []byte) {
 		var page serverapi.Period
 		if !l.decodeReply(body, &page) {

@@ -208,7 +208,7 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 		case cancel:
 			step.Tombstone = step.Tombstone[1:]
 			r.l.soon(r.c, r.pauseUs, func() { r.ask(m, step, answers) })
-		case res.Reply.Level() >= r.level:
+		case res.Reply.Level >= r.level:
 			answers = append(answers, res.Reply.Results[0])
 			r.l.soon(r.c, 0, func() { r.ask(m, step, answers) })
 		}

@@ -253,7 +253,7 @@ func (l *workload) forgedRefund(payment *content) *content {
 func (l *workload) askRefunds(c *clientProc, payment *content) {
 	s := pick(l.refunder.rng, payment.placedBy(c.view().Map()).participants)
 	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
-		return &wire.QueryRequest{Header: h, Kind: query.Refunds.Number, Strong: true, ID: payment.ID}
+		return query.Refunds.With(query.ByID{ID: payment.ID}).Message(h, true)
 	}})
 	l.track(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
 }

@@ -46,7 +46,7 @@ func (t *trial) setZone(zone string) {
 func (t *trial) request(row, end uint64) wire.QueryRequest {
 	q := t.query
 	q.Row, q.End = row, end
-	return wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))}
+	return *query.TrialBalance.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false)
 }
 
 // addPage adds a page's sums.

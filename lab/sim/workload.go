@@ -104,7 +104,7 @@ func (s *submission) name() string {
 	case askRefundID:
 		return fmt.Sprintf("look up or use up the id of refund %s on %s", s.id, s.shard)
 	case askPast:
-		return fmt.Sprintf("query of kind %d about the time %q at %s", s.query.Kind, s.query.Text, s.shard)
+		return fmt.Sprintf("query of kind %d with the arguments %x at %s", s.query.Kind, s.query.Args, s.shard)
 	case askHold:
 		return "place or cancel hold " + s.id.String()
 	case askWallet:

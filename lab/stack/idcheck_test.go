@@ -226,7 +226,7 @@ func (b *bank) floodLookups(cluster shard.ID) (stop func()) {
 			binary.BigEndian.PutUint64(ids[i][:8], uint64(header.Request))
 			binary.BigEndian.PutUint64(ids[i][8:], uint64(i))
 		}
-		return conn.Send(wire.NewLookup(header, ids))
+		return conn.Send(&wire.StatusRequest{Header: header, IDs: ids, Lookup: true})
 	}
 	for range inFlight {
 		require.NoError(b.t, lookUp())

@@ -23,7 +23,7 @@ var readsText = map[string]string{
 	"internal/frontend/cli/app/errors.go":     "adapts the commands in a hint to the shell and the demo",
 	"internal/frontend/cli/paycmd/payment.go": "replaces the id in a hint with the text that the user typed",
 	"internal/config/config.go":               "the TOML library has no error codes",
-	"internal/core/wire/cancelquota.go":       "released servers identify this refusal only by its words",
+	"internal/network/protocol2/replies.go":   "0.11.0 identifies refusals only by their words",
 	"internal/frontend/httpapi/problem.go":    "the HTTP library has no codes for its validation errors",
 	"internal/storage/store/pebblefailure.go": "puts an error of Pebble on one line",
 }

@@ -104,7 +104,7 @@ func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err 
 func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []opsapi.ReusedID, err error) {
 	clusters := s.view.Topology.Clusters
 	answers, errs := conn.Gather(ctx, clusters, func(ctx context.Context, c shard.Cluster) (*session.Result, error) {
-		return s.view.Ask(ctx, session.Call{Shard: c.Shard, Build: func(h wire.Header) wire.Message { return wire.NewLookup(h, ids) }}, "read")
+		return s.view.Ask(ctx, session.Call{Shard: c.Shard, Build: func(h wire.Header) wire.Message { return &wire.StatusRequest{Header: h, IDs: ids, Lookup: true} }}, "read")
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err

@@ -12,7 +12,6 @@ import (
 	"raftbank/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 )
@@ -84,7 +83,7 @@ func (r Reader) readPage(ctx context.Context, epoch uint32, at closingCursor, li
 func (r Reader) bankClosing(ctx context.Context, epoch uint32) ([]api.AccountInfo, error) {
 	return withCurrentTable(r, func(r Reader) ([]api.AccountInfo, error) {
 		return r.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []api.AccountInfo, err error) {
-			q := query.ClosingArgs{Limit: PageSize, Cursor: fmt.Sprint(epoch), Only: wire.BankOnly}
+			q := query.ClosingArgs{Limit: PageSize, Cursor: fmt.Sprint(epoch), BankOnly: true}
 			for q.Cursor != "" && err == nil {
 				var page serverapi.Accounts
 				page, err = conn.Query(ctx, r.View, cluster.Shard, 0, query.Closing.With(q))

@@ -54,7 +54,7 @@ func (r Reader) companyAt(ctx context.Context, accounts []api.Account, at time.T
 	// Ask every cluster whether the time is final, because a cluster without a balance of these
 	// accounts could still get a payment that is dated at or before it.
 	finalities, errs := conn.Gather(ctx, r.View.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (serverapi.Finality, error) {
-		return conn.Query(ctx, r.View, cluster.Shard, 0, query.Finality.With(query.AtTime{At: query.At(conn.UnixNs(at))}))
+		return conn.Query(ctx, r.View, cluster.Shard, 0, query.Finality.With(query.AtTime{AtNs: conn.UnixNs(at)}))
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return Past{}, err

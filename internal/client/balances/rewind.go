@@ -16,7 +16,7 @@ import (
 // account it returns the share of each cluster.
 func (r Reader) Rewind(ctx context.Context, accounts []api.Account, at time.Time) ([]api.AccountInfo, error) {
 	infos, errs := conn.Gather(ctx, r.View.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) ([]api.AccountInfo, error) {
-		q := query.PastAccountsArgs{At: query.At(conn.UnixNs(at))}
+		q := query.PastAccountsArgs{AtNs: conn.UnixNs(at)}
 		for _, a := range accounts {
 			if home, _ := r.View.Routes.Shard(shard.Account(a)); home == cluster.Shard || a.OfBank() {
 				q.Accounts = append(q.Accounts, shard.Account(a))

@@ -21,7 +21,7 @@ func DialWith(token string) DialFunc {
 		h := wire.Hello{Role: wire.RoleClient, Token: token}
 		hook := clienthook.Of(ctx)
 		if hook.LogsCallers {
-			h.SetLogsCallers()
+			h.LogsCallers = true
 		}
 		dial := transport.Dial
 		if hook.Connect != nil {

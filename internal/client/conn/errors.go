@@ -167,9 +167,8 @@ func refusal(r *session.Result, phase string) *api.Error {
 		e.Message = from + " is not the leader"
 		e.Retryable = true
 	default:
-		notice := wire.DecodeNotice(r.Reply.Text)
 		e.Code = api.CodeUnavailable
-		e.Message = from + " is not ready: " + notice.String()
+		e.Message = from + " is not ready: " + r.Reply.Text
 		e.Retryable = true
 		e.Cause = api.CauseNotServing
 	}
@@ -183,7 +182,7 @@ func failureDetail(r *session.Result) string {
 	case r.Reply == nil:
 		return r.LinkError
 	case refusal(r, "").Cause == api.CauseNotServing:
-		return wire.DecodeNotice(r.Reply.Text).From(r.Server)
+		return wire.Reported(r.Server, r.Reply.Text)
 	}
 	return ""
 }

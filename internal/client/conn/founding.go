@@ -42,7 +42,7 @@ type foundingCheck struct {
 
 // foundingQuery asks any replica when its cluster was founded.
 func foundingQuery(h wire.Header) wire.Message {
-	return query.Finality.With(query.AtTime{At: query.At(0)}).Message(h, false)
+	return query.Finality.With(query.AtTime{}).Message(h, false)
 }
 
 func (f *foundingCheck) query() wire.Message {

@@ -32,7 +32,7 @@ func TestSilentPrefersAnAuthorisationError(t *testing.T) {
 }
 
 func TestAWaitingServerSaysWhy(t *testing.T) {
-	waiting := &session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2, 3 of C1"}}
+	waiting := &session.Result{Server: 1, Reply: &wire.Reply{Status: wire.StatusNotReady, Text: "server 1 is waiting for servers 2 and 3 of C1"}}
 	e, detail := refusal(waiting, ""), failureDetail(waiting)
 	require.Equal(t, api.CauseNotServing, e.Cause)
 	require.Equal(t, "server 1 is waiting for servers 2 and 3 of C1", detail)

@@ -90,7 +90,7 @@ func (tab Table) serverDecimals(ctx context.Context) (map[int]*serverapi.Decimal
 	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (serverapi.Decimals, error) {
 		_, cluster, _ := tab.Topology.Server(s.ID)
 		return conn.AskFor[serverapi.Decimals](ctx, tab.View, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
-			return query.Decimals.With(query.DecimalsArgs{InUse: 1}).Message(h, false)
+			return query.Decimals.With(query.DecimalsArgs{InUse: true}).Message(h, false)
 		}}, "upgrade")
 	})
 	byServer := map[int]*serverapi.Decimals{}

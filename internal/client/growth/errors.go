@@ -34,7 +34,7 @@ func (e *LevelError) Error() string {
 // checkLevel returns a *LevelError if the reply to a probe shows a format level too low for a
 // split.
 func checkLevel(s shard.ID, reply *wire.Reply) error {
-	if level := reply.Level(); level < ledger.LevelFacts {
+	if level := reply.Level; level < ledger.LevelFacts {
 		return &LevelError{Shard: s, Level: level}
 	}
 	return nil

@@ -141,7 +141,7 @@ func (g *Growth) after(reply *wire.Reply) (step, error) {
 	}
 	switch g.step {
 	case checkFirst:
-		if g.cancelling && reply.Level() < ledger.LevelFacts {
+		if g.cancelling && reply.Level < ledger.LevelFacts {
 			return finished, nil // it cannot have a plan
 		}
 		return readFirst, checkLevel(g.smap.First(), reply)

@@ -26,8 +26,7 @@ func explainStatus(s *opsapi.ServerStatus, err error, detail string) {
 	case err != nil:
 		s.Note, s.Detail = err.Error(), err.Error()
 	case s.Note != "":
-		notice := wire.DecodeNotice(s.Note)
-		s.Note, s.Detail = notice.String(), notice.From(shard.ServerID(s.Server))
+		s.Detail = wire.Reported(shard.ServerID(s.Server), s.Note)
 	}
 }
 

@@ -110,7 +110,7 @@ func (a *Audit) Waiting() *Wait { return a.wait }
 // Round returns the queries to send next, or none if the audit is finished. If a query fails, the
 // caller can call Round again and repeat the round.
 func (a *Audit) Round() (queries []Query) {
-	at := query.At(a.atNs)
+	at := a.atNs
 	a.asked = a.asked[:0]
 	if a.stage == lookUp {
 		for _, u := range a.nextCandidates() {
@@ -124,9 +124,9 @@ func (a *Audit) Round() (queries []Query) {
 		if s.done || a.isAhead(s) {
 			continue
 		}
-		q := queryFor(s.id, query.Finality.With(query.AtTime{At: at}))
+		q := queryFor(s.id, query.Finality.With(query.AtTime{AtNs: at}))
 		if a.stage == addUp {
-			q = queryFor(s.id, query.PastTotals.With(query.PastTotalsArgs{At: at, Cursor: s.cursor}))
+			q = queryFor(s.id, query.PastTotals.With(query.PastTotalsArgs{AtNs: at, Cursor: s.cursor}))
 		}
 		queries, a.asked = append(queries, q), append(a.asked, s)
 	}

@@ -102,7 +102,7 @@ func (e *Engine) bulkCommitted(r *request, reply *wire.Reply) bool {
 	if len(reply.Committed) != 1 || reply.Committed[0] != (wire.Run{Count: uint32(n)}) {
 		return false
 	}
-	e.out.Committed = append(e.out.Committed, Committed{Op: b.op.id, First: b.first, Count: uint32(n), Places: b.places, CommitNs: reply.CommitNs()})
+	e.out.Committed = append(e.out.Committed, Committed{Op: b.op.id, First: b.first, Count: uint32(n), Places: b.places, CommitNs: reply.CommitNs})
 	e.inFlight -= n
 	e.load.Served(n)
 	b.op.removeBulk(b)

@@ -29,7 +29,8 @@ func newCanceller(perSecond int) *canceller {
 		default:
 			c.refusals++
 			reply.Status = wire.StatusBusy
-			reply.Text = "rate limit reached: C1 cancels at most 1000 unknown ids per second" // as released
+			reply.Code = wire.CodeCancelQuota
+			reply.Text = "rate limit reached: C1 cancels at most 1000 unknown ids per second"
 		}
 	}
 	return c

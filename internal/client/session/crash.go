@@ -3,6 +3,7 @@ package session
 import (
 	"slices"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -74,7 +75,7 @@ func (c *crash) dropsReply(now uint64, r *request, reply *wire.Reply) bool {
 	if reply.Status != wire.StatusOK || (r.kind != itemPrepare && r.kind != itemTransfer) {
 		return c.reached
 	}
-	if slices.ContainsFunc(reply.Results, func(r wire.Result) bool { return r.IsStale() }) {
+	if slices.ContainsFunc(reply.Results, func(r wire.Result) bool { return r.Code == ledger.ResultStale }) {
 		return c.reached // the request has not reached the log yet
 	}
 	if c.since == 0 {

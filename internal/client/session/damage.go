@@ -45,7 +45,7 @@ func (e *Engine) noteDamage(it *item, text string) {
 // reply names share no request with others.
 func (e *Engine) isolateDamage(r *request, reply *wire.Reply) {
 	for i, it := range r.items {
-		if it == nil || it.over() || r.kind != itemCall && !reply.NamesDamaged(i) {
+		if it == nil || it.over() || r.kind != itemCall && !slices.Contains(reply.Damaged, uint32(i)) {
 			continue
 		}
 		e.noteDamage(it, reply.Text)
@@ -59,13 +59,9 @@ func (e *Engine) isolateDamage(r *request, reply *wire.Reply) {
 // splitLookup replaces a lookup with one for the ids that need a damaged block, and one for the others.
 func (e *Engine) splitLookup(o *op, reply *wire.Reply) {
 	l := o.lookup
-	first := 1 // after the tag of wire.NewLookup
-	if l.recall {
-		first = 0
-	}
 	var damaged, intact []round
 	for i, r := range l.rounds {
-		if reply.NamesDamaged(first + i) {
+		if slices.Contains(reply.Damaged, uint32(i)) {
 			r.damage = o.damage
 			damaged = append(damaged, r)
 		} else {

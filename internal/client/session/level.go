@@ -15,7 +15,7 @@ type formatLevel struct {
 // noteLevel records the level in the reply to a probe. reply is nil if there was none.
 func (c *cluster) noteLevel(probe *op, reply *wire.Reply) {
 	if reply != nil && reply.Status == wire.StatusOK {
-		c.level = formatLevel{value: reply.Level(), probe: probe.serial}
+		c.level = formatLevel{value: reply.Level, probe: probe.serial}
 	}
 }
 

@@ -69,7 +69,7 @@ func (e *Engine) onReply(s *route.Server, reply *wire.Reply) {
 
 // onAnswers passes the results in a reply to the items that they answer.
 func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
-	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs(), awaited: reply.Awaited(), diskFull: reply.Text}
+	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs, awaited: reply.Awaited, diskFull: reply.Text}
 	switch r.kind {
 	case itemTransfer:
 		e.onRuns(r, reply.Committed, ledger.Committed, &votes)
@@ -135,7 +135,7 @@ const deferTicks = wire.DeferMs/10 + 50
 // onVote passes a shard's answer to the transfer's coordinator.
 func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinder) {
 	t, from := it.transfer, it.cluster.id
-	if res.IsStale() && r.kind.carriesTransfers() {
+	if res.Code == ledger.ResultStale && r.kind.carriesTransfers() {
 		t.coord.Refused()
 		e.stepOf(t, Step{Actor: from, Text: "no vote: the ticket is stale"})
 		if it.requestKind() == r.kind {
@@ -247,12 +247,12 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 	if !r.direct() && (permanent || reply.Status == wire.StatusBusy) {
 		r.cluster.health.markAlive(e.now)
 	}
-	if !r.direct() && reply.ExceedsCancelQuota() {
+	if !r.direct() && reply.Code == wire.CodeCancelQuota {
 		e.onCancelQuota(r)
 		return
 	}
 	if reply.Status == wire.StatusBusy && r.kind.isQuery() {
-		if reply.MetDamage() {
+		if len(reply.Damaged) > 0 {
 			e.isolateDamage(r, reply)
 		}
 		e.retryQuery(r, reply)
@@ -262,7 +262,7 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		e.onOtherVersion(r, reply)
 		return
 	}
-	lacksRight := reply.LacksRight()
+	lacksRight := reply.Code == wire.CodeMissingRight
 	unsupported := r.direct() && reply.Status == wire.StatusBadRequest
 	if !lacksRight && !unsupported { // neither says anything about the cluster's health
 		r.server.Refused(e.now, reply)
@@ -312,7 +312,7 @@ const (
 // retryQuery repeats a query that a busy server refused, until its operation's deadline. A read is
 // also refused if it needs an outcome from a silent cluster, and may then fail fast.
 func (e *Engine) retryQuery(r *request, reply *wire.Reply) {
-	silent := e.awaitedCluster(reply.Awaited())
+	silent := e.awaitedCluster(reply.Awaited)
 	if silent == nil {
 		r.server.RefusedQuery(reply.Text)
 	}

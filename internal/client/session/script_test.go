@@ -206,8 +206,8 @@ func (w *world) describe(m wire.Message) string {
 			}
 		}
 	case *wire.StatusRequest:
-		if m.IsLookup() {
-			b.WriteString("LOOKUP" + w.idNames(m.IDs[1:]))
+		if m.Lookup {
+			b.WriteString("LOOKUP" + w.idNames(m.IDs))
 			break
 		}
 		b.WriteString("STATUS" + w.idNames(m.IDs))
@@ -267,7 +267,7 @@ func (w *world) answer(servers ...shard.ServerID) {
 		if a.r.Status != wire.StatusOK {
 			fmt.Fprintf(&w.out, "<- %s %s\n", a.from, statusText(a.r))
 		}
-		if slices.ContainsFunc(a.r.Results, func(r wire.Result) bool { return r.IsStale() }) {
+		if slices.ContainsFunc(a.r.Results, func(r wire.Result) bool { return r.Code == ledger.ResultStale }) {
 			fmt.Fprintf(&w.out, "<- %s stale\n", a.from)
 		}
 		w.e.StepReply(a.from, a.r)
@@ -573,7 +573,7 @@ func (w *world) submit(cmd string, args []string) {
 	case "lookup":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)
-		w.bank.Handle(to, wire.NewLookup(wire.Header{Shard: c.Shard, Placement: w.bank.State(c.Shard).Version()}, []ledger.TransferID{w.id(name)}))
+		w.bank.Handle(to, &wire.StatusRequest{Header: wire.Header{Shard: c.Shard, Placement: w.bank.State(c.Shard).Version()}, IDs: []ledger.TransferID{w.id(name)}, Lookup: true})
 	case "rawcancel":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)

@@ -18,7 +18,7 @@ type voteFinder struct {
 	indexed bool
 	// commitNs is the reply's commit time, for transfers of one shard, which have no votes.
 	commitNs int64
-	awaited  shard.ID // see wire.Reply.Awaited
+	awaited  shard.ID // as in wire.Reply
 	diskFull string   // the reply's text: why it has dropped items, if that is a full disk
 }
 

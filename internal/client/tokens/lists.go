@@ -159,7 +159,7 @@ func (l *tokenLists) add(hello *wire.HelloReply, askedAt time.Time) {
 	if askedAt.After(l.answeredAt) {
 		l.answeredAt = askedAt
 	}
-	if _, partial := hello.PartialList(); partial {
+	if hello.PartialList {
 		return
 	}
 	if askedAt.After(l.completeAt) {

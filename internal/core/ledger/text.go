@@ -113,7 +113,7 @@ var codeNames = [...]string{
 	ResultState: "state", ResultDefer: "defer", ResultConflict: "conflict",
 	ResultUnknownHere: "unknown_here", ResultNoEffect: "no_effect",
 	ResultAllocated: "allocated", ResultWithholding: "withholding", ResultReleased: "released", ResultVoid: "void", ResultGreeted: "greeted", ResultChanged: "changed",
-	ResultWrongShard: "wrong_shard",
+	ResultWrongShard: "wrong_shard", ResultStale: "stale",
 }
 
 // String returns a short word for logs and test scripts, for example "defer".

@@ -287,6 +287,9 @@ const (
 	// ResultWrongShard means that the item was routed by another version of the placement table.
 	// Nothing changed.
 	ResultWrongShard
+	// ResultStale means that the item's ticket is stale. The leader has not proposed this copy, and
+	// never will.
+	ResultStale
 )
 
 // Result is the replicated answer to one item.

@@ -19,12 +19,12 @@ type Manifest struct {
 }
 
 // AppendTo appends the encoded manifest to b.
-func (m *Manifest) AppendTo(b []byte) []byte { return appendFields(b, m) }
+func (m *Manifest) AppendTo(b []byte) []byte { return AppendValues(b, m) }
 
 // DecodeManifest reads what AppendTo wrote; ok is false if b is anything else.
 func DecodeManifest(b []byte) (m Manifest, ok bool) {
-	r := newReader(b)
-	r.fields(&m)
+	r := codec.NewReader(b)
+	ReadValues(r, &m)
 	return m, r.End() == nil
 }
 
@@ -43,26 +43,26 @@ const (
 
 // CheckpointAsk requests one part of another replica's checkpoint at Index.
 type CheckpointAsk struct {
-	Shard    shard.ID
-	From     uint64 // the sender's Raft id
-	Index    uint64
-	Kind     PartKind
-	Position uint64
+	Shard    shard.ID `wire:"1"`
+	From     uint64   `wire:"2"` // the sender's Raft id
+	Index    uint64   `wire:"3"`
+	Kind     PartKind `wire:"4"`
+	Position uint64   `wire:"5"`
 	// Known is the newest entry that the sender knows to be committed. A receiver that lacks it
 	// replies with a ProbeReply in which Lacks is set.
-	Known ledger.EntryID
+	Known ledger.EntryID `wire:"6"`
 }
 
 // CheckpointPart answers CheckpointAsk. If the requested checkpoint is no longer available,
 // Manifest describes the one that is, and Kind is PartNone.
 type CheckpointPart struct {
-	Shard    shard.ID
-	From     uint64 // the sender's Raft id
-	Manifest Manifest
-	Kind     PartKind
-	Position uint64
-	Sum      uint32 // CRC32C of Data, computed by the replica that read it
-	Data     []byte
+	Shard    shard.ID `wire:"1"`
+	From     uint64   `wire:"2"` // the sender's Raft id
+	Manifest Manifest `wire:"3"`
+	Kind     PartKind `wire:"4"`
+	Position uint64   `wire:"5"`
+	Sum      uint32   `wire:"6"` // CRC32C of Data, computed by the replica that read it
+	Data     []byte   `wire:"7"`
 }
 
 // End returns the position of the part that follows this one.

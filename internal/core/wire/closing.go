@@ -2,10 +2,6 @@ package wire
 
 import "fmt"
 
-// BankOnly, as the Text of a query.Closing, requests only the company accounts. Servers of version
-// 0.2 ignore it and return all accounts.
-const BankOnly = "@"
-
 // RankMark precedes a rank (see ledger.State.ClosingRank) in the Cursor of a query.Closing.
 const RankMark = "r"
 

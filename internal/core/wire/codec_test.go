@@ -3,14 +3,11 @@ package wire
 import (
 	"bufio"
 	"bytes"
-	"encoding/hex"
 	"flag"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,61 +15,35 @@ import (
 	"pgregory.net/rapid"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 )
 
 var rewrite = flag.Bool("rewrite", false, "rewrite testdata/golden.txt (a change of the wire format)")
 
-// allTypes are the message types that golden.txt covers.
-var allTypes = []Type{
-	TypeHello, TypeHelloReply, TypeRaft, TypeProbe, TypeProbeReply, TypeProof, TypeCheckpoint,
-	TypeCheckpointAsk, TypeCheckpointPart, TypeGreet, TypeGreetReply,
-	TypeTransfer, TypePrepare, TypeFinish, TypeInquire, TypeStatus, TypeCancel, TypeBalance, TypeAdmin, TypeReply,
-	TypeAudit, TypeQuery,
+// allTypes has every type of message.
+func allTypes() (types []Type) {
+	for i := range messages {
+		if Type(i).known() {
+			types = append(types, Type(i))
+		}
+	}
+	return types
 }
 
-// everyType also has the types that are missing from golden.txt, which has frames of version 7.
-var everyType = append(slices.Clip(allTypes), TypeChange, TypeTable, TypePing, TypePong)
-
 func TestRoundTrip(t *testing.T) {
-	checks := map[Type]func(*rapid.T) Message{
-		TypeHello:          draw[Hello],
-		TypeHelloReply:     draw[HelloReply],
-		TypeProof:          draw[Proof],
-		TypeRaft:           draw[Raft],
-		TypeProbe:          draw[Probe],
-		TypeProbeReply:     draw[ProbeReply],
-		TypeCheckpoint:     draw[Checkpoint],
-		TypeCheckpointAsk:  draw[CheckpointAsk],
-		TypeCheckpointPart: draw[CheckpointPart],
-		TypeGreet:          draw[Greet],
-		TypeGreetReply:     draw[GreetReply],
-		TypeTransfer:       draw[TransferRequest],
-		TypePrepare:        draw[PrepareRequest],
-		TypeFinish:         draw[FinishRequest],
-		TypeInquire:        draw[InquireRequest],
-		TypeStatus:         draw[StatusRequest],
-		TypeCancel:         draw[CancelRequest],
-		TypeBalance:        draw[BalanceRequest],
-		TypeAdmin:          draw[AdminRequest],
-		TypeReply:          draw[Reply],
-		TypeAudit:          draw[AuditRequest],
-		TypeQuery:          draw[QueryRequest],
-		TypeChange:         draw[ChangeRequest],
-		TypeTable:          draw[TableRequest],
-		TypePing:           always(&Ping{}),
-		TypePong:           always(&Pong{}),
-	}
-	for _, typ := range everyType {
+	for _, typ := range allTypes() {
 		t.Run(typ.String(), rapid.MakeCheck(func(t *rapid.T) {
-			want := checks[typ](t)
+			want := build(typ, func() uint64 { return rapid.Uint64().Draw(t, "number") })
 			require.Equal(t, want.kind(), typ)
 
 			// Two copies of the frame decode to the message, and then the stream ends cleanly.
 			frame := Append([]byte("before"), want)[len("before"):]
 			r := bufio.NewReader(bytes.NewReader(append(frame, frame...)))
 			for range 2 {
-				got, err := readFrame(r, MaxFrameBytes, 7) // 7: the buffer must grow
+				f, err := nextFrame(r, MaxFrameBytes, 7) // 7: the buffer must grow
+				require.NoError(t, err)
+				got, err := f.Message()
 				require.NoError(t, err)
 				require.Equal(t, want, got)
 			}
@@ -82,105 +53,23 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// draw returns a random message of type T that is valid to encode.
-func draw[T any](t *rapid.T) Message {
-	v := rapid.Make[T]().Draw(t, "message")
-	normalize(reflect.ValueOf(&v).Elem())
-	return any(&v).(Message)
-}
-
-// always replaces draw for a message without fields.
-func always(m Message) func(*rapid.T) Message {
-	return func(t *rapid.T) Message { return rapid.Just(m).Draw(t, "message") }
-}
-
-// leftZero reports whether generated messages leave a field zero, because an arbitrary value in it
-// would not survive a round trip.
-func leftZero(f reflect.StructField) bool {
-	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch" ||
-		f.Name == "ReadOnly" || f.Name == "Label" ||
-		f.Name == "Actors" || f.Name == "Tickets" || f.Name == "Ticket" // version9_test.go and ticket_test.go test these fields
-}
-
-// isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames omit these.
-func isDetail(of reflect.Type, field int) bool {
-	name := of.Field(field).Name
-	return of == reflect.TypeFor[txn.Vote]() && (name == "TimeNs" || name == "TextHash") ||
-		of == reflect.TypeFor[txn.Block]() && name == "Placement" ||
-		of != reflect.TypeFor[TableRequest]() && name == "Table"
-}
-
-// normalize changes a value into a form that decoding can produce. For example, empty lists become
-// nil, and parallel lists get the same length.
-func normalize(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Slice:
-		if v.Len() == 0 {
-			v.SetZero()
-		}
-		for i := range v.Len() {
-			normalize(v.Index(i))
-		}
-	case reflect.Pointer:
-		if !v.IsNil() {
-			normalize(v.Elem())
-		}
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if leftZero(v.Type().Field(i)) {
-				v.Field(i).SetZero()
-				continue
-			}
-			normalize(v.Field(i))
-		}
-		switch m := v.Addr().Interface().(type) {
-		case *txn.Block:
-			if m.Placement == 1 {
-				m.Placement = 0 // the first version is not encoded
-			}
-		case *txn.Vote:
-			m.Fact &= 0x7f // the top bit marks a slot of details
-		case *PrepareRequest:
-			m.Digests = nil
-			for i := range m.Records {
-				m.Digests = append(m.Digests, ledger.Digest{byte(i)})
-			}
-		case *Reply:
-			m.Committed, m.Voted = validRuns(m.Committed), validRuns(m.Voted)
-		case *txn.Table:
-			if len(m.Splits) == 0 {
-				*m = txn.Table{}
-			}
-		case *HelloReply:
-			if m.Legacy {
-				m.Table = txn.Table{}
-			}
-		}
-	}
-}
-
 // validRuns makes runs valid for a reply: non-empty, ascending and not overlapping.
-func validRuns(runs []Run) []Run {
+func validRuns(runs []Run) {
 	end := uint32(0)
 	for i := range runs {
 		runs[i] = Run{First: end + runs[i].First%5, Count: 1 + runs[i].Count%5}
 		end = runs[i].First + runs[i].Count
 	}
-	return runs
 }
 
-// TestGolden pins the wire format. A difference means that old and new builds cannot communicate,
-// so it requires a new Version.
+// TestGolden pins the wire format. A message may gain fields, but any other difference means that old and
+// new builds cannot communicate.
 func TestGolden(t *testing.T) {
 	var got strings.Builder
-	for _, typ := range allTypes {
-		fmt.Fprintf(&got, "%s\n%s", typ, hex.Dump(Append(nil, sample(typ))))
+	for _, typ := range allTypes() {
+		fmt.Fprintf(&got, "%s\n%s", typ, describe(sample(typ)))
 	}
-	checkGolden(t, "testdata/golden.txt", &got)
-}
-
-func checkGolden(t *testing.T, file string, got *strings.Builder) {
-	t.Helper()
+	const file = "testdata/golden.txt"
 	if *rewrite {
 		require.NoError(t, os.WriteFile(file, []byte(got.String()), 0o644))
 	}
@@ -189,59 +78,93 @@ func checkGolden(t *testing.T, file string, got *strings.Builder) {
 	require.Equal(t, string(want), got.String(), "the wire format has changed")
 }
 
-// sample returns a message of a type with a different value in every field.
+// describe lists the encoded fields of a message with their names.
+func describe(m Message) (text string) {
+	v := reflect.ValueOf(m).Elem()
+	for _, f := range messages[m.kind()].layout.fields {
+		text += fmt.Sprintf("  %s %x\n", v.Type().FieldByIndex(f.index).Name, Layout{[]field{f}}.Append(nil, m))
+	}
+	return text
+}
+
+// sample returns a message that has every field, and one element in every list.
 func sample(typ Type) Message {
-	m := messages[typ].empty()
 	n := uint64(0)
-	fill(reflect.ValueOf(m).Elem(), &n)
-	if r, ok := m.(*Reply); ok {
-		r.Committed, r.Voted = validRuns(r.Committed), validRuns(r.Voted)
+	return build(typ, func() uint64 {
+		n++
+		return 1 + 6*(n%40)
+	})
+}
+
+// build returns a valid message whose values are derived from the numbers that next returns.
+func build(typ Type, next func() uint64) Message {
+	m := New(typ)
+	for _, f := range messages[typ].layout.fields {
+		fill(reflect.ValueOf(m).Elem().FieldByIndex(f.index), next)
 	}
 	return m
 }
 
-func fill(v reflect.Value, n *uint64) {
-	*n++
+func fill(v reflect.Value, next func() uint64) {
 	switch v.Kind() {
 	case reflect.Bool:
-		v.SetBool(true)
-	case reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
-		v.SetUint(*n % 251)
+		v.SetBool(next()%2 == 1)
+	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
+		v.SetUint(next())
 	case reflect.Int64:
-		v.SetInt(int64(*n % 251))
+		v.SetInt(int64(next()))
 	case reflect.String:
-		v.SetString(fmt.Sprintf("text %d", *n))
-	case reflect.Slice:
-		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
-		fill(v.Index(0), n)
-		fill(v.Index(1), n)
-	case reflect.Pointer: // the golden frames number these fields as if they were inline
-		*n -= 2
-		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), n)
+		if n := next(); n > 0 {
+			v.SetString(fmt.Sprint("text ", n))
+		}
 	case reflect.Array:
+		n := next()
 		for i := range v.Len() {
-			fill(v.Index(i), n)
+			v.Index(i).SetUint(n + uint64(i))
+		}
+	case reflect.Slice:
+		for range next() % 3 {
+			v.Set(reflect.Append(v, reflect.Zero(v.Type().Elem())))
+			fill(v.Index(v.Len()-1), next)
+		}
+	case reflect.Pointer:
+		if next()%2 == 1 {
+			v.Set(reflect.New(v.Type().Elem()))
+			fill(v.Elem(), next)
 		}
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if !leftZero(v.Type().Field(i)) && !isDetail(v.Type(), i) {
-				fill(v.Field(i), n)
-			}
+		for _, member := range v.Fields() {
+			fill(member, next)
 		}
-	default:
-		panic("unreachable: kind " + v.Kind().String())
 	}
+	makeValid(v.Addr().Interface())
 }
 
-// A newer program must be able to send Hello, because the reply says which version to use.
-func TestHelloOfTheNextVersionIsAccepted(t *testing.T) {
-	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
-	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, TicketsVersion: nil, TicketsVersion + 1: ErrVersion, BaseVersion: nil, BaseVersion - 1: ErrVersion} {
-		frame[8] = version
-		copy(frame[4:], appendU32(nil, crcOf(frame[8:])))
-		_, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
-		require.ErrorIs(t, err, want, "version %d", version)
+// makeValid changes a value into one that can be sent.
+func makeValid(p any) {
+	switch v := p.(type) {
+	case *shard.Cluster:
+		v.Parent, v.Added = 0, nil
+	case *shard.Topology:
+		v.Label = ""
+	case *txn.Block:
+		if v.Placement == shard.FirstVersion { // it is not encoded
+			v.Placement = 0
+		}
+	case *txn.Vote:
+		v.Fact &= 0x7f // the top bit marks a slot of details
+	case *[]Run:
+		validRuns(*v)
+	case *Tickets:
+		for i := range *v {
+			(*v)[i].First = uint32(i)
+		}
+	case *ledger.Actor:
+		*v = ledger.Actor{By: "ann"}
+	case *ledger.Actors:
+		for i := range *v {
+			(*v)[i].First = uint32(i)
+		}
 	}
 }
 
@@ -253,16 +176,15 @@ func TestReadFrameErrors(t *testing.T) {
 		return b
 	}
 
-	// resealed returns a frame with an arbitrary body and a valid checksum.
-	resealed := func(version, typ byte, payload ...byte) []byte {
-		b := Append(nil, &rawMessage{Type(typ), payload})
-		if version == BaseVersion {
-			return b
-		}
-		b[8] = version
-		body := b[8:]
-		return append(appendU32(appendU32(nil, uint32(len(body))), crcOf(body)), body...)
+	// frameOf returns a frame with an arbitrary payload and a valid checksum.
+	frameOf := func(version byte, typ Type, payload ...byte) []byte {
+		return EndFrame(append(BeginFrame(nil, version, typ), payload...), 0)
 	}
+	// withValue returns a frame with one field.
+	withValue := func(typ Type, number byte, value ...byte) []byte {
+		return frameOf(Version, typ, append(appendU32([]byte{number}, uint32(len(value))), value...)...)
+	}
+	strong := []byte{10, 1, 0, 0, 0, 1}
 	for _, c := range []struct {
 		name  string
 		input []byte
@@ -277,25 +199,28 @@ func TestReadFrameErrors(t *testing.T) {
 		{"length over the bound", change(3, 0xff), ErrTooLarge},
 		{"length of one", append([]byte{1, 0, 0, 0}, good[4:]...), ErrTruncated},
 		{"an HTTP request", []byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), ErrTooLarge},
-		{"next version", resealed(TicketsVersion+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
-		{"version 8 without need", resealed(Version, byte(TypeProof), make([]byte, 32)...), ErrMalformed},
-		{"a table request of version 7", resealed(BaseVersion, byte(TypeTable), Append(nil, &TableRequest{})[HeaderBytes:]...), ErrMalformed},
-		{"unknown type", resealed(BaseVersion, 99), ErrUnknownType},
-		{"trailing byte", resealed(BaseVersion, byte(TypeProof), make([]byte, 33)...), ErrTrailing},
-		{"short payload", resealed(BaseVersion, byte(TypeProof), make([]byte, 31)...), ErrTruncated},
-		{"list longer than the payload", resealed(BaseVersion, byte(TypeStatus), append(make([]byte, 16), 0, 1, 0, 0)...), ErrTruncated},
-		{"list over the batch", resealed(BaseVersion, byte(TypeStatus), append(make([]byte, 16), 0, 0, 1, 0)...), ErrTooLarge},
+		{"next version", frameOf(Version+1, TypePing), ErrVersion},
+		{"earlier version", frameOf(Version-1, TypePing), ErrVersion},
+		{"unknown type", frameOf(Version, 99), ErrUnknownType},
+		{"unknown field", withValue(TypePing, 1+mustUnderstand), ErrUnknownField},
+		{"field 0", withValue(TypePing, 0), ErrMalformed},
+		{"field twice", frameOf(Version, TypeBalance, append(strong, strong...)...), ErrMalformed},
+		{"field longer than the frame", frameOf(Version, TypeBalance, strong[:5]...), ErrTruncated},
+		{"trailing byte", withValue(TypeProof, 1, make([]byte, 33)...), ErrTrailing},
+		{"short value", withValue(TypeProof, 1, make([]byte, 31)...), ErrTruncated},
+		{"list longer than its field", withValue(TypeStatus, 10, 0, 1, 0, 0), ErrTruncated},
+		{"list over the batch", withValue(TypeStatus, 10, 0, 0, 1, 0), ErrTooLarge},
 		{"empty run", repliedRuns(Run{3, 0}), ErrMalformed},
 		{"runs that overlap", repliedRuns(Run{3, 2}, Run{4, 1}), ErrMalformed},
 		{"run beyond a batch", repliedRuns(Run{MaxBatch, 1}), ErrMalformed},
-		{"boolean of 2", resealed(BaseVersion, byte(TypeBalance), append(make([]byte, 16), 2, 0, 0, 0, 0)...), ErrMalformed},
+		{"boolean of 2", withValue(TypeBalance, 10, 2), ErrMalformed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := ReadFrame(bufio.NewReader(bytes.NewReader(c.input)))
 			require.ErrorIs(t, err, c.want)
 		})
 	}
-	_, err := ReadFrameMax(bufio.NewReader(bytes.NewReader(good)), 20)
+	_, err := NextFrame(bufio.NewReader(bytes.NewReader(good)), 20)
 	require.ErrorIs(t, err, ErrTooLarge, "over a smaller bound")
 }
 
@@ -310,47 +235,30 @@ func TestReadFrameGrows(t *testing.T) {
 // repliedRuns returns the frame of a reply with these runs.
 func repliedRuns(runs ...Run) []byte { return Append(nil, &Reply{Committed: runs}) }
 
-type rawMessage struct {
-	typ     Type
-	payload []byte
-}
-
-func (m *rawMessage) kind() Type               { return m.typ }
-func (m *rawMessage) decode(*reader)           {}
-func (m *rawMessage) appendTo(b []byte) []byte { return append(b, m.payload...) }
-
-func crcOf(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
-
-// FuzzDecode checks that every accepted payload is the canonical encoding of its message.
+// FuzzDecode checks that every accepted payload gives a message that survives another round trip.
 func FuzzDecode(f *testing.F) {
-	seeds, _ := samples10()
-	seeds = append(seeds, samples8()...)
-	for _, typ := range everyType {
-		seeds = append(seeds, sample(typ), messages[typ].empty())
+	for _, typ := range allTypes() {
+		f.Add(uint8(typ), Append(nil, sample(typ))[HeaderBytes:])
 	}
-	for _, m := range seeds {
-		f.Add(frameVersion(m)-BaseVersion, uint8(m.kind()), Append(nil, m)[HeaderBytes:])
-	}
-	f.Fuzz(func(t *testing.T, newer, typ uint8, payload []byte) {
-		version := BaseVersion + newer%(TicketsVersion-BaseVersion+1)
-		m, err := decode(version, Type(typ), payload)
+	f.Fuzz(func(t *testing.T, typ uint8, payload []byte) {
+		m, err := Frame{Version, Type(typ), payload}.Message()
 		if err != nil {
 			return
 		}
-		again := Append(nil, m)
-		require.Equal(t, version, again[prefixBytes], "%s", m.kind())
-		require.Equal(t, string(payload), string(again[HeaderBytes:]), "%s", m.kind())
+		encoded := Append(nil, m)[HeaderBytes:]
+		require.LessOrEqual(t, len(encoded), len(payload))
+		again, err := Frame{Version, Type(typ), encoded}.Message()
+		require.NoError(t, err)
+		require.Equal(t, m, again)
 	})
 }
 
 // FuzzReadFrame checks that arbitrary input causes no panic.
 func FuzzReadFrame(f *testing.F) {
-	for _, typ := range allTypes {
+	for _, typ := range allTypes() {
 		f.Add(Append(nil, sample(typ)))
 	}
-	for _, m := range samples8() {
-		f.Add(Append(nil, m))
-	}
+	f.Add(AppendPlainRefusal(nil, "no"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := bufio.NewReader(bytes.NewReader(b))
 		for {

@@ -6,11 +6,15 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Versions of the wire format. This build reads and writes both (version8.go), as well as
-// ActorsVersion and TicketsVersion.
+// A Protocol numbers what a program does on a connection. Both sides state theirs in the handshake,
+// and each refuses a lower one than MinProtocol. A release raises CurrentProtocol if a later one may
+// need to tell it from its predecessors.
+type Protocol uint8
+
+// Protocols.
 const (
-	Version     = 8
-	BaseVersion = 7 // of every message that needs nothing of a later version
+	CurrentProtocol Protocol = 3
+	MinProtocol     Protocol = 2 // 0.11.0
 )
 
 // MaxFrameBytes is the largest frame. A receiver closes the connection if it gets a longer one.
@@ -27,6 +31,10 @@ const MaxQueryItems = 1024
 // which it writes tombstones for unknown ids.
 const MaxCancels = 100
 
+// CancelQuota is how many unknown ids a shard cancels per second, for all its clients together. The
+// limit is needed because each id becomes a permanent row at no cost to its sender.
+const CancelQuota = 1000
+
 // DeferMs is how long a leader lets a transfer without sufficient funds wait for other shards. It
 // then answers ResultDefer with ReasonTimedOut, which promises that this copy is never applied.
 const DeferMs = 2000
@@ -42,72 +50,74 @@ const (
 
 // Hello is the first message on a connection. The side that dials sends it.
 type Hello struct {
-	Role   Role
-	Bank   txn.BankID // zero from a client
-	KeyID  txn.KeyID  // of a peer; for clients see StateProtocol
-	Server shard.ServerID
-	Nonce  [16]byte // the dialler's challenge, and its Protocol
-	Token  string   // a client's token, which an open bank does not need; for peers see SetAddr
-	// Legacy says that the frame has BaseVersion. Such a dialler is refused, in a frame that it can
-	// read. Both versions have the same layout.
-	Legacy bool
+	Protocol Protocol `wire:"1"`
+	Role     Role     `wire:"2"`
+	Nonce    [16]byte `wire:"3"` // the dialler's challenge
+
+	// Of a client:
+	Token       string `wire:"4"`           // an open bank needs none
+	LogsCallers bool   `wire:"5,skippable"` // the client records every payment in its own request log
+
+	// Of a peer:
+	Bank   txn.BankID     `wire:"6"`
+	KeyID  txn.KeyID      `wire:"7"`
+	Server shard.ServerID `wire:"8"`
+	// Addr is the address of a server whose cluster comes from a split. The other side may not know
+	// of that split yet, and needs the address to answer.
+	Addr string `wire:"9"`
 }
-
-// SetAddr adds the dialler's address to the Hello of a server whose cluster comes from a split. The
-// other side may not know of that split yet, and needs the address to answer. It takes the place of
-// the token, which peers do not have, because the layout of a Hello never changes.
-func (h *Hello) SetAddr(addr string) { h.Token = addr }
-
-// Addr returns what SetAddr has added to a peer's Hello, or "".
-func (h *Hello) Addr() string { return h.Token }
-
-// SetLogsCallers declares in a client's Hello that the client records every payment in its own
-// request log. The flag is stored in Server, which clients do not otherwise set.
-func (h *Hello) SetLogsCallers() { h.Server = 1 }
-
-// LogsCallers reports whether a client has called SetLogsCallers.
-func (h *Hello) LogsCallers() bool { return h.Role == RoleClient && h.Server == 1 }
 
 // HelloReply answers Hello. Two servers also prove to each other that they have the bank's key:
 // Proof is the HMAC of the dialler's nonce, and the dialler replies with a Proof message for Nonce.
 type HelloReply struct {
-	Bank   txn.BankID
-	Server shard.ServerID
-	Shard  shard.ID
+	Protocol Protocol       `wire:"1"`
+	Bank     txn.BankID     `wire:"2"`
+	Server   shard.ServerID `wire:"3"`
+	Shard    shard.ID       `wire:"4"`
 	// Placement is the version of the server's table.
-	Placement shard.Version
-	Nonce     [16]byte
-	Proof     [32]byte
-	Refuse    string          // why the connection is refused, or empty; if set, the other fields are not
-	Keys      []txn.PublicKey // the public parts of the server's keys, in the key file's order
+	Placement shard.Version   `wire:"5"`
+	Nonce     [16]byte        `wire:"6"`
+	Proof     [32]byte        `wire:"7"`
+	Refuse    string          `wire:"8"` // why the connection is refused, or empty; if set, the other fields are not
+	Keys      []txn.PublicKey `wire:"9"` // the public parts of the server's keys, in the key file's order
 	// Revoked has the server's revocations, as ledger.State.RevokedTexts returns them.
-	Revoked []string
+	Revoked []string `wire:"10"`
 	// Topology is the server's configuration without splits. The dialler compares it with its own,
 	// or adopts it if it has none.
-	Topology shard.Topology
-	// Table has the splits that the server has applied. It is not sent with Legacy.
-	Table txn.Table
-	// Legacy says that the frame has BaseVersion. This build sends only refusals in that version.
-	Legacy bool
+	Topology shard.Topology `wire:"11"`
+	// Table has the splits that the server has applied.
+	Table txn.Table `wire:"12"`
+	// PartialList tells a client that Revoked may lack committed revocations. Leader then names the
+	// server that has them all, or is 0.
+	PartialList bool           `wire:"13"`
+	Leader      shard.ServerID `wire:"14"`
 }
 
 // Proof is the dialling peer's answer to HelloReply.Nonce.
 type Proof struct {
-	MAC [32]byte
+	MAC [32]byte `wire:"1"`
 }
+
+// Ping asks the accepting side of a connection for a Pong.
+type Ping struct{}
+
+// Pong says that the accepting side of a connection still receives what the other side sends. It is
+// sent only on a connection that has carried a Ping.
+type Pong struct{}
 
 // Raft carries Raft messages between two replicas of a shard. From and To are Raft ids (server <<
 // 32 | incarnation). A replica rejects messages for another incarnation of its server.
 type Raft struct {
-	Shard    shard.ID
-	From, To uint64
-	TimeNs   int64 // the sender's wall clock
+	Shard  shard.ID `wire:"1"`
+	From   uint64   `wire:"2"`
+	To     uint64   `wire:"3"`
+	TimeNs int64    `wire:"4"` // the sender's wall clock
 	// Messages are the encoded Raft messages. This package treats them as opaque bytes.
-	Messages [][]byte
+	Messages [][]byte `wire:"5"`
 	// Data, if not nil, is parallel to Messages. The byte slices in Data[i] are sent directly after
 	// Messages[i], so that messages to several peers can share their log entries without a copy. In
 	// a decoded frame, everything is in Messages.
-	Data [][][]byte
+	Data [][][]byte `wire:"-"`
 }
 
 // Size returns the size in bytes of the i-th message, including its Data.
@@ -143,28 +153,28 @@ const (
 // Probe asks another replica of the shard for its state, and for its Verdict on the sender. A
 // starting server sends probes before it casts any Raft vote, to find out whether it may take part.
 type Probe struct {
-	Shard       shard.ID
-	Server      shard.ServerID
-	Incarnation uint32
-	State       ReplicaState
-	Term        uint64 // from the sender's HardState
-	LastIndex   uint64 // last index of the sender's log
+	Shard       shard.ID       `wire:"1"`
+	Server      shard.ServerID `wire:"2"`
+	Incarnation uint32         `wire:"3"`
+	State       ReplicaState   `wire:"4"`
+	Term        uint64         `wire:"5"` // from the sender's HardState
+	LastIndex   uint64         `wire:"6"` // last index of the sender's log
 	// Known is the newest entry that the sender has recorded on disk as committed, or zero.
-	Known ledger.EntryID
+	Known ledger.EntryID `wire:"7"`
 	// Founding are the Raft ids of the initial voters of the sender's group, if the sender is
 	// initialised. They identify the group.
-	Founding []uint64
+	Founding []uint64 `wire:"8"`
 }
 
 // Checkpoint announces to the other replicas of a shard that the sender has a checkpoint at Index.
 // It will never need that entry or an earlier one from them. There is no reply.
 type Checkpoint struct {
-	Shard shard.ID
-	From  uint64 // the sender's Raft id
-	Index uint64
-	Term  uint64 // term of the entry at Index
+	Shard shard.ID `wire:"1"`
+	From  uint64   `wire:"2"` // the sender's Raft id
+	Index uint64   `wire:"3"`
+	Term  uint64   `wire:"4"` // term of the entry at Index
 	// Point is the sender's newest hash point, or zero. The receivers compare it with their own.
-	Point ledger.HashPoint
+	Point ledger.HashPoint `wire:"5"`
 }
 
 // Verdict is a replica's answer to whether the sender of a Probe may take part in its group.
@@ -181,37 +191,38 @@ const (
 
 // ProbeReply answers Probe. The fields up to Founding describe the replica that replies.
 type ProbeReply struct {
-	Shard       shard.ID
-	Server      shard.ServerID
-	Incarnation uint32
-	State       ReplicaState
-	Term        uint64
-	LastIndex   uint64
-	Lead        uint64   // Raft id of the current leader, or 0 if unknown
-	Members     []uint64 // Raft ids of the applied membership, if initialised
-	Founding    []uint64 // Raft ids of the group's initial voters
-	About       uint64   // the prober's Raft id, since a late reply may reach another incarnation
-	Verdict     Verdict
+	Shard       shard.ID       `wire:"1"`
+	Server      shard.ServerID `wire:"2"`
+	Incarnation uint32         `wire:"3"`
+	State       ReplicaState   `wire:"4"`
+	Term        uint64         `wire:"5"`
+	LastIndex   uint64         `wire:"6"`
+	Lead        uint64         `wire:"7"`  // Raft id of the current leader, or 0 if unknown
+	Members     []uint64       `wire:"8"`  // Raft ids of the applied membership, if initialised
+	Founding    []uint64       `wire:"9"`  // Raft ids of the group's initial voters
+	About       uint64         `wire:"10"` // the prober's Raft id, since a late reply may reach another incarnation
+	Verdict     Verdict        `wire:"11"`
 	// RememberedTerm and RememberedIndex are what the prober once acknowledged. They explain
 	// VerdictRolledBack to the operator.
-	RememberedTerm, RememberedIndex uint64
+	RememberedTerm  uint64 `wire:"12"`
+	RememberedIndex uint64 `wire:"13"`
 	// Lacks repeats Probe.Known if the replying replica's log lacks that entry. It is zero if the
 	// log has the entry, or if the replica cannot determine that.
-	Lacks ledger.EntryID
+	Lacks ledger.EntryID `wire:"14"`
 	// Lost are the Raft ids of the voters that have lost their data. It is set only if the
 	// remaining voters are no majority.
-	Lost []uint64
+	Lost []uint64 `wire:"15"`
 }
 
 // Greet asks a server of another shard what that shard has recorded about the sender's log, so that
 // the sender can detect lost data (docs/internals/protocol/lost-data.md).
 type Greet struct {
-	Shard shard.ID // the sender's shard
-	Term  uint64   // the sending leader's term; 0 from a server whose cluster has no log yet
+	Shard shard.ID `wire:"1"` // the sender's shard
+	Term  uint64   `wire:"2"` // the sending leader's term; 0 from a server whose cluster has no log yet
 	// Known is the newest entry of the receiver's log that the sender's shard has recorded, or
 	// zero.
-	Known ledger.EntryID
-	Table txn.Table // the sender's placement table
+	Known ledger.EntryID `wire:"3"`
+	Table txn.Table      `wire:"4"` // the sender's placement table
 }
 
 // GreetState is the status of a GreetReply.
@@ -231,23 +242,45 @@ const (
 
 // GreetReply answers Greet.
 type GreetReply struct {
-	Shard   shard.ID // the replying shard
-	Term    uint64   // repeats Greet.Term
-	State   GreetState
-	Leader  shard.ServerID // with GreetNotLeader; 0: unknown
-	Witness ledger.Witness // with GreetAnswered
-	Table   txn.Table      // with GreetAnswered: the replying shard's table
+	Shard   shard.ID       `wire:"1"` // the replying shard
+	Term    uint64         `wire:"2"` // repeats Greet.Term
+	State   GreetState     `wire:"3"`
+	Leader  shard.ServerID `wire:"4"` // with GreetNotLeader; 0: unknown
+	Witness ledger.Witness `wire:"5"` // with GreetAnswered
+	Table   txn.Table      `wire:"6"` // with GreetAnswered: the replying shard's table
 }
 
-// Header is common to all requests.
+// Alarm tells the other replicas of a shard that committed entries are lost, so that they stop too
+// (docs/internals/protocol/lost-data.md).
+type Alarm struct {
+	Text string `wire:"1"` // begins with LostData
+}
+
+// DiskWarning tells a server's peers that its disk is nearly full. It expires unless it is repeated.
+type DiskWarning struct {
+	Text       string `wire:"1"`
+	HasReserve bool   `wire:"2"` // the server still has space for captures and releases
+}
+
+// Repair asks another replica for rows of the history, or returns them. Package repair encodes Body.
+type Repair struct {
+	Body []byte `wire:"1"`
+}
+
+// RestorePoint names the backup from which the sender was restored. Package restorepoint encodes Body.
+type RestorePoint struct {
+	Body []byte `wire:"1"`
+}
+
+// Header is common to all requests. It owns the numbers below 10.
 type Header struct {
-	Request uint64 // chosen by the caller, and repeated in the reply
-	Shard   shard.ID
+	Request uint64   `wire:"1"` // chosen by the caller, and repeated in the reply
+	Shard   shard.ID `wire:"2"`
 	// Placement is the version of the table by which the caller routed the request.
-	Placement shard.Version
-	// Actors has the callers for whom the items are sent (version9.go). The server that receives the
+	Placement shard.Version `wire:"3"`
+	// Actors has the callers for whom the items are sent. The server that receives the
 	// request completes them with Attribute.
-	Actors ledger.Actors
+	Actors ledger.Actors `wire:"4"`
 }
 
 func (h *Header) header() *Header { return h }
@@ -266,32 +299,32 @@ type TransferRequest struct {
 	// Again says that a copy may have been received before, so the leader looks up the ids before
 	// it proposes them. It is only an optimization: without it, a known id gets the same answer
 	// when its entry is applied.
-	Again   bool
-	Records []ledger.Record
-	Tickets Tickets
+	Again   bool            `wire:"10,skippable"`
+	Records []ledger.Record `wire:"11"`
+	Tickets Tickets         `wire:"12"`
 	// Restricted is not sent. The receiving server sets it if the sender's token may debit a
 	// company account only in a refund, and only if the chart marks the account as refundable.
-	Restricted bool
+	Restricted bool `wire:"-"`
 }
 
 // PrepareRequest asks one participant for its votes. Digests has one digest for each operation in
 // Records. Again is as in TransferRequest.
 type PrepareRequest struct {
 	Header
-	Again   bool
-	Records []ledger.Record
-	Digests []ledger.Digest
-	Tickets Tickets
+	Again   bool            `wire:"10,skippable"`
+	Records []ledger.Record `wire:"11"`
+	Digests []ledger.Digest `wire:"12"`
+	Tickets Tickets         `wire:"13"`
 	// Restricted is as in TransferRequest.
-	Restricted bool
+	Restricted bool `wire:"-"`
 	// DigestsMatch is not sent. CheckDigests sets it on the server that receives the request.
-	DigestsMatch bool
+	DigestsMatch bool `wire:"-"`
 }
 
 // ChangeRequest asks a shard's leader for changes that move no money. The reply has a result for each.
 type ChangeRequest struct {
 	Header
-	Changes []ledger.Change
+	Changes []ledger.Change `wire:"10"`
 }
 
 // FinishRequest delivers certificates to a participant, which finishes every transfer that they
@@ -299,7 +332,7 @@ type ChangeRequest struct {
 // certificates, not that it has applied them.
 type FinishRequest struct {
 	Header
-	Blocks []txn.Block
+	Blocks []txn.Block `wire:"10"`
 }
 
 // Inquiry names one transfer of an InquireRequest.
@@ -310,25 +343,28 @@ type Inquiry = txn.Inquiry
 // read. With Poison, the leader first changes None to Aborted by logging a tombstone.
 type InquireRequest struct {
 	Header
-	Poison bool
-	Reason ledger.Reason // for the tombstone: ReasonCancelled or ReasonTimedOut
-	Items  []Inquiry
+	Poison bool          `wire:"10"`
+	Reason ledger.Reason `wire:"11"` // for the tombstone: ReasonCancelled or ReasonTimedOut
+	Items  []Inquiry     `wire:"12"`
 }
 
 // StatusRequest asks a shard, linearizably, for the states and records that it has under many ids.
 // Clients compare the records with their own. query.Transfer describes one id for display instead.
 type StatusRequest struct {
 	Header
-	IDs []ledger.TransferID
+	IDs []ledger.TransferID `wire:"10"`
+	// Lookup makes the request an id check (docs/internals/protocol/ids.md). The leader marks the ids,
+	// and leaves those that it does not know out of the reply.
+	Lookup bool `wire:"11"`
 	// ReadOnly is not sent. The receiving server sets it if the sender's token cannot pay. Its lookups
 	// then leave no marks, with which it could delay the payments of others.
-	ReadOnly bool
+	ReadOnly bool `wire:"-"`
 }
 
 // CancelRequest writes wildcard tombstones for ids that no shard knows.
 type CancelRequest struct {
 	Header
-	IDs []ledger.TransferID
+	IDs []ledger.TransferID `wire:"10"`
 }
 
 // BalanceRequest reads accounts. A strong (linearizable) read goes to the leader
@@ -337,8 +373,10 @@ type CancelRequest struct {
 // transfers that are prepared on the accounts, so it needs those shards to be reachable.
 type BalanceRequest struct {
 	Header
-	Strong   bool
-	Accounts []shard.Account
+	Strong   bool            `wire:"10"`
+	Accounts []shard.Account `wire:"11"`
+	// WithMetadata asks for Reply.Metadata. The read must be strong, and of one account.
+	WithMetadata bool `wire:"12"`
 }
 
 // AuditStep is what an AuditRequest asks for (docs/internals/protocol/audits.md).
@@ -358,59 +396,42 @@ const (
 // AuditRequest asks a shard's leader for one step of an audit. The reply has one result.
 type AuditRequest struct {
 	Header
-	Step   AuditStep
-	Number uint32
-	Blocks []txn.Block // AuditBarrier: the first shard's certificate of the number
+	Step   AuditStep   `wire:"10"`
+	Number uint32      `wire:"11"`
+	Blocks []txn.Block `wire:"12"` // AuditBarrier: the first shard's certificate of the number
 }
 
 // QueryKind says what a QueryRequest asks for. Package internal/serverapi/query declares the kinds.
 type QueryKind uint8
 
 // QueryRequest reads from a shard: linearizably from the leader if Strong is set, and otherwise
-// from the receiving replica's applied state. The declaration of Kind defines what the other fields
-// mean.
+// from the receiving replica's applied state.
 type QueryRequest struct {
 	Header
-	Kind     QueryKind
-	Strong   bool
-	Account  shard.Account
-	Limit    uint32
-	Cursor   string
-	ID       ledger.TransferID
-	Currency shard.Currency
-	Names    []string
-	Accounts []shard.Account
-	Text     string
+	Kind   QueryKind `wire:"10"`
+	Strong bool      `wire:"11"`
+	// Args has the struct of arguments that Kind declares, encoded with its Layout.
+	Args []byte `wire:"12"`
+	// Parsed and ParsedItems are not sent. query.Parse sets them to a pointer to the arguments or to
+	// its error, and to their size as Items counts it.
+	Parsed      any `wire:"-"`
+	ParsedItems int `wire:"-"`
 }
 
 // TableRequest delivers a placement table to a shard that has an older one. The leader verifies it
 // and logs it.
 type TableRequest struct {
 	Header
-	Table txn.Table
+	Table txn.Table `wire:"10"`
 }
 
 // AdminRequest is an administrative request to one server. Body and the reply's Body are JSON, and
-// Kind determines their types (see the Admin constants).
+// Kind determines their types (admin.go).
 type AdminRequest struct {
 	Header
-	Kind string
-	Body []byte
+	Kind string `wire:"10"`
+	Body []byte `wire:"11"`
 }
-
-// Kinds of AdminRequest: request body -> reply body.
-const (
-	AdminStatus    = "status"    // none -> opsapi.ServerStatus
-	AdminDatastore = "datastore" // opsapi.DatastoreQuery -> opsapi.ServerDatastore
-	AdminExplain   = "explain"   // serverapi.ExplainQuery -> api.ShardTransfer; unlike query.Transfer, also during a replay or an alarm
-	AdminInDoubt   = "in-doubt"  // none -> serverapi.ServerInDoubt
-	AdminCheck     = "check"     // none -> opsapi.ServerCheck
-	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
-	AdminTrace     = "trace"     // trace.Cursor -> trace.Page; only in the demo
-	AdminAbandon   = "abandon"   // serverapi.AbandonRequest -> serverapi.AbandonReply
-	AdminReplace   = "replace"   // opsapi.ReplaceRequest -> opsapi.ReplaceReply
-	AdminGrow      = "grow"      // the steps of a split: see grow.go in package serverapi
-)
 
 // Status is a server's response to a request as a whole.
 type Status uint8
@@ -453,6 +474,18 @@ type Content struct {
 	Digest  ledger.Digest
 }
 
+// Payment returns the payment in the result of a StatusRequest, whatever its state. It returns nil
+// for an unknown id, a tombstone, and a hold, whether the hold is open or has ended.
+func (r *Result) Payment() ledger.Operation {
+	if r.Content == nil || len(r.Content.Records) == 0 {
+		return nil
+	}
+	if op := ledger.Operation(r.Content.Records); !op.PlacesHold() && !op.ChangesHold() {
+		return op
+	}
+	return nil
+}
+
 // ContentOf returns the content in an outcome, or nil for an unknown id or a wildcard tombstone.
 func ContentOf(o *ledger.Outcome) *Content {
 	if !o.HasRecord && o.Digest == (ledger.Digest{}) {
@@ -474,6 +507,7 @@ type Balance struct {
 	Version  uint32
 	ledger.Sums
 	CreditLine ledger.Amount
+	MaxBalance ledger.Cap
 }
 
 // Run is a range of consecutive items of a request.
@@ -486,29 +520,48 @@ type Run struct {
 // a Status other than StatusOK, which applies to all items that are still unanswered.
 //
 // A reply to request 0 is a keepalive. A slow leader sends it to show that it is still working on
-// the connection's requests. Other reserved numbers are in reserved.go.
+// the connection's requests.
 //
 // The reply to a TransferRequest lists the committed transfers as runs, and has a Result only for
 // each of the others. A transfer that had committed before the request may appear in either form.
 type Reply struct {
-	Request   uint64
-	Status    Status
-	Leader    shard.ServerID // with StatusNotLeader: the leader, or 0 if unknown
-	Text      string         // with StatusOK: why items got DEFER, if that is a full disk or damage
-	Committed []Run          // for a TransferRequest: ascending, disjoint and not empty
-	Voted     []Run          // for a PrepareRequest, in the same form: the items that are prepared
-	Results   []Result
-	Blocks    []txn.Block // certificates for PREPARE and INQUIRE, in the order of the items
-	Balances  []Balance
-	// Term, Applied and Role describe the replica that returned Balances. The balances are as of
-	// the log index Applied. A strong read also includes the transfers that were pending at that
-	// index and have been finished since. SetCommitNs uses Applied for another purpose.
-	Term, Applied uint64
-	Role          uint8  // raft.StateType
-	Body          []byte // JSON for an AdminRequest; see also caps.go and status.go
+	Request uint64         `wire:"1"`
+	Status  Status         `wire:"2"`
+	Code    Code           `wire:"3,skippable"` // refines a refusal (refusal.go)
+	Text    string         `wire:"4"`           // for people; with StatusOK: why items got DEFER, if that is a full disk or damage
+	Leader  shard.ServerID `wire:"5"`           // with StatusNotLeader: the leader, or 0 if unknown
+	// Awaited is a shard that does not answer, although the request needs the outcome of a transfer with
+	// it. It explains StatusBusy for a read, and ResultDefer for a transfer.
+	Awaited shard.ID `wire:"6,skippable"`
 	// Table is the shard's placement table, for a caller that has a different version. The founding
 	// table has no splits, and is not sent.
-	Table txn.Table
+	Table txn.Table `wire:"7"`
 	// Ticket is the present ticket of a leader that replies to a client, if the bank has several shards.
-	Ticket Ticket
+	Ticket Ticket `wire:"8"`
+
+	Results   []Result    `wire:"9"`
+	Committed []Run       `wire:"10"` // for a TransferRequest: ascending, disjoint and not empty
+	CommitNs  int64       `wire:"11"` // the commit time of every committed transfer that has no time of its own
+	Voted     []Run       `wire:"12"` // for a PrepareRequest, like Committed: the items that are prepared
+	Blocks    []txn.Block `wire:"13"` // certificates for PREPARE and INQUIRE, in the order of the items
+
+	// For a StatusRequest:
+	Level   uint32 `wire:"14"`           // the shard's format level
+	Distant bool   `wire:"15,skippable"` // the leader has a long round trip to its followers
+
+	// For a BalanceRequest:
+	Balances []Balance `wire:"16"`
+	Metadata string    `wire:"17"` // as it is stored
+	// Term, Applied and Role describe the replica that returned Balances. The balances are as of
+	// the log index Applied. A strong read also includes the transfers that were pending at that
+	// index and have been finished since.
+	Term    uint64 `wire:"18"`
+	Applied uint64 `wire:"19"`
+	Role    uint8  `wire:"20"` // raft.StateType
+
+	Body []byte `wire:"21"` // the answer to a QueryRequest, an AdminRequest or an AuditCollect
+
+	// Damaged, with StatusBusy, lists the items that need a damaged block of the history. Text names the
+	// rows and the remedy. Such an item of a TRANSFER, a PREPARE or an INQUIRE gets ResultDefer instead.
+	Damaged []uint32 `wire:"22,skippable"`
 }

@@ -8,24 +8,21 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// packed is a message with a hand-written encoding, instead of the generic one in codec.go.
-type packed interface {
-	Message
-	appendTo(b []byte) []byte
-	decode(r *reader)
-}
+// This file has the lists that are encoded by hand, because they are long or need a check.
 
 const (
 	// blockBytes is the size of a block without votes.
 	blockBytes = 16 + 4 + 4 + txn.StampSize + 4 + 32
 	// resultBytes is the size of a result without content.
-	resultBytes = 4 + 3*1 + 8 + 16 + 4 + 3*8 + 1
+	resultBytes    = 4 + 3*1 + 8 + 16 + 4 + 3*8 + 1
+	runBytes       = 2 * 4
+	ticketRunBytes = 4 + 2*8
 	// maxRaftMessages bounds Raft.Messages.
 	maxRaftMessages = 16 << 10
 )
 
-func (m *Raft) appendTo(b []byte) []byte {
-	b = appendU64(appendU64(appendU64(appendU32(b, uint32(m.Shard)), m.From), m.To), uint64(m.TimeNs))
+// AppendMessages appends the value of the field Messages, with each message followed by its Data.
+func (m *Raft) AppendMessages(b []byte) []byte {
 	b = appendU32(b, uint32(len(m.Messages)))
 	for i, v := range m.Messages {
 		b = append(appendU32(b, uint32(m.Size(i))), v...)
@@ -39,53 +36,14 @@ func (m *Raft) appendTo(b []byte) []byte {
 	return b
 }
 
-func (m *Raft) decode(r *reader) {
-	m.Shard = shard.ID(r.Uint32())
-	m.From = r.Uint64()
-	m.To = r.Uint64()
-	m.TimeNs = int64(r.Uint64())
+func (r *reader) raftMessages() (messages [][]byte) {
 	if n := r.count(4, maxRaftMessages); n > 0 {
-		m.Messages = make([][]byte, n)
+		messages = make([][]byte, n)
 	}
-	for i := range m.Messages {
-		m.Messages[i] = r.bytes()
+	for i := range messages {
+		messages[i] = r.bytes()
 	}
-}
-
-func (m *PrepareRequest) appendTo(b []byte) []byte {
-	b = appendU32(appendFields(b, &m.Header, &m.Again, &m.Records), uint32(len(m.Digests)))
-	for i := range m.Digests {
-		b = append(b, m.Digests[i][:]...)
-	}
-	return b
-}
-
-func (m *PrepareRequest) decode(r *reader) {
-	r.fields(&m.Header, &m.Again, &m.Records)
-	m.Digests = list[ledger.Digest](r, r.count(len(ledger.Digest{}), MaxBatch))
-}
-
-func (m *FinishRequest) appendTo(b []byte) []byte {
-	return appendBlocks(appendFields(b, &m.Header), m.Blocks)
-}
-
-func (m *FinishRequest) decode(r *reader) {
-	r.fields(&m.Header)
-	m.Blocks = r.blocks()
-}
-
-func (m *Reply) appendTo(b []byte) []byte {
-	b = appendFields(b, &m.Request, &m.Status, &m.Leader, &m.Text, &m.Committed, &m.Voted)
-	b = appendBlocks(appendResults(b, m.Results), m.Blocks)
-	return appendFields(b, &m.Balances, &m.Term, &m.Applied, &m.Role, &m.Body)
-}
-
-func (m *Reply) decode(r *reader) {
-	r.fields(&m.Request, &m.Status, &m.Leader, &m.Text, &m.Committed, &m.Voted)
-	r.checkRuns(m.Committed)
-	r.checkRuns(m.Voted)
-	m.Results, m.Blocks = r.results(), r.blocks()
-	r.fields(&m.Balances, &m.Term, &m.Applied, &m.Role, &m.Body)
+	return messages
 }
 
 // appendResults encodes results without reflection, because a batch of holds has one for each hold.
@@ -100,7 +58,7 @@ func appendResults(b []byte, results []Result) []byte {
 			b = append(b, 0)
 			continue
 		}
-		b = appendFields(append(b, 1), v.Content)
+		b = AppendValues(append(b, 1), v.Content)
 	}
 	return b
 }
@@ -128,32 +86,52 @@ func (r *reader) results() []Result {
 		v.TimeNs = int64(le.Uint64(b[51:]))
 		if r.Bool() {
 			v.Content = &Content{}
-			r.fields(v.Content)
+			r.readAll(v.Content)
 		}
 	}
 	return out
 }
 
-// checkRuns fails the reader if runs are empty, overlap, are out of order or go beyond MaxBatch.
-func (r *reader) checkRuns(runs []Run) {
+// runs fails the reader if runs are empty, overlap, are out of order or go beyond MaxBatch.
+func (r *reader) runs() (runs []Run) {
 	end := uint64(0)
-	for _, v := range runs {
+	for range r.count(runBytes, MaxBatch) {
+		v := Run{First: r.Uint32(), Count: r.Uint32()}
 		next := uint64(v.First) + uint64(v.Count)
 		if v.Count == 0 || uint64(v.First) < end || next > MaxBatch {
 			r.Invalid("run of %d items from %d on, after %d", v.Count, v.First, end)
 		}
+		runs = append(runs, v)
 		end = next
 	}
+	return runs
 }
 
-// appendBlocks appends certificate blocks. Unlike appendValue, it puts a block's MAC before its
-// votes.
+func appendTickets(b []byte, tickets Tickets) []byte {
+	b = appendU32(b, uint32(len(tickets)))
+	for _, run := range tickets {
+		b = appendU64(appendU64(appendU32(b, run.First), run.Ticket.Term), run.Ticket.Count)
+	}
+	return b
+}
+
+func (r *reader) tickets() (tickets Tickets) {
+	for i := range r.count(ticketRunBytes, MaxBatch) {
+		tickets = append(tickets, TicketRun{First: r.Uint32(), Ticket: Ticket{Term: r.Uint64(), Count: r.Uint64()}})
+		if i > 0 && tickets[i].First <= tickets[i-1].First {
+			r.Invalid("the tickets are out of order")
+		}
+	}
+	return tickets
+}
+
+// appendBlocks appends certificate blocks. The slots of a block have its votes and its version.
 func appendBlocks(b []byte, blocks []txn.Block) []byte {
 	b = appendU32(b, uint32(len(blocks)))
 	for i := range blocks {
 		k := &blocks[i]
-		b = appendFields(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
-		b = appendSlots(b, k)
+		b = AppendValues(b, &k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
+		b = k.AppendSlots(appendU32(b, uint32(k.Slots())))
 	}
 	return b
 }
@@ -166,20 +144,11 @@ func (r *reader) blocks() []txn.Block {
 	out := make([]txn.Block, n)
 	for i := range out {
 		k := &out[i]
-		r.fields(&k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
-		r.slots(k, MaxFrameBytes/txn.VoteSize)
+		r.readAll(&k.Bank, &k.Shard, &k.KeyID, &k.Stamp, &k.MAC)
+		slots := r.count(txn.VoteSize, MaxFrameBytes/txn.VoteSize)
+		if !k.DecodeSlots(r.Bytes(uint64(slots) * txn.VoteSize)) {
+			r.Invalid("the times or the version in a certificate do not match its votes")
+		}
 	}
 	return out
-}
-
-// appendSlots appends the votes and the version of a block: the number of their slots, and the slots.
-func appendSlots(b []byte, k *txn.Block) []byte {
-	return k.AppendSlots(appendU32(b, uint32(k.Slots())))
-}
-
-// slots reads what appendSlots wrote, if it has at most maxSlots slots.
-func (r *reader) slots(k *txn.Block, maxSlots int) {
-	if !k.DecodeSlots(r.Bytes(uint64(r.count(txn.VoteSize, maxSlots)) * txn.VoteSize)) {
-		r.Invalid("the times or the version in a certificate do not match its votes")
-	}
 }

@@ -1,6 +1,10 @@
 package wire
 
-import "raftbank/internal/core/txn"
+import (
+	"reflect"
+
+	"raftbank/internal/core/txn"
+)
 
 // itemBytes is the approximate memory of one item of a message.
 const itemBytes = 80
@@ -36,11 +40,7 @@ func Items(m Message) int {
 	case *BalanceRequest:
 		return len(m.Accounts)
 	case *QueryRequest:
-		n := (len(m.Cursor)+len(m.Text))/itemBytes + len(m.Names) + len(m.Accounts)
-		for _, name := range m.Names {
-			n += len(name) / itemBytes
-		}
-		return n
+		return m.ParsedItems
 	case *TableRequest:
 		return tableItems(&m.Table)
 	case *Greet:
@@ -50,9 +50,28 @@ func Items(m Message) int {
 	case *AdminRequest:
 		return (len(m.Kind) + len(m.Body)) / itemBytes
 	case *Reply:
-		return len(m.Committed) + len(m.Voted) + len(m.Results) + len(m.Balances) + len(m.Body)/itemBytes + blockItems(m.Blocks) + tableItems(&m.Table)
+		return len(m.Committed) + len(m.Voted) + len(m.Results) + len(m.Balances) + len(m.Damaged) + (len(m.Body)+len(m.Metadata))/itemBytes + blockItems(m.Blocks) + tableItems(&m.Table)
 	}
 	return 0
+}
+
+// ItemsIn returns the number of items in the struct that p points to, such as a query's arguments.
+func ItemsIn(p any) int { return valueItems(reflect.ValueOf(p).Elem()) }
+
+func valueItems(v reflect.Value) (n int) {
+	switch v.Kind() {
+	case reflect.String:
+		return v.Len() / itemBytes
+	case reflect.Slice:
+		for i := range v.Len() {
+			n += 1 + valueItems(v.Index(i))
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			n += valueItems(v.Field(i))
+		}
+	}
+	return n
 }
 
 func tableItems(t *txn.Table) int {
@@ -86,6 +105,12 @@ func MemoryOf(m Message) int {
 		}
 	case *CheckpointPart:
 		n += len(m.Data)
+	case *Repair:
+		n += len(m.Body)
+	case *RestorePoint:
+		n += len(m.Body)
+	case *QueryRequest:
+		n += len(m.Args)
 	}
 	return n
 }

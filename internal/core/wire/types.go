@@ -1,6 +1,9 @@
 package wire
 
-import "fmt"
+import (
+	"fmt"
+	"reflect"
+)
 
 // Type identifies the kind of message in a frame. The numbers are part of the wire format.
 type Type uint8
@@ -36,46 +39,59 @@ const (
 	TypeQuery    Type = 26
 	TypeChange   Type = 27
 	TypeTable    Type = 28
+
+	TypeAlarm        Type = 29
+	TypeDiskWarning  Type = 30
+	TypeRepair       Type = 31
+	TypeRestorePoint Type = 32
 )
 
-// messages has the name and the constructor of each Type.
-var messages = [...]struct {
-	name  string
-	empty func() Message
-}{
-	TypeHello:          {"hello", empty[Hello]},
-	TypeHelloReply:     {"hello-reply", empty[HelloReply]},
-	TypeRaft:           {"raft", empty[Raft]},
-	TypeProbe:          {"probe", empty[Probe]},
-	TypeProbeReply:     {"probe-reply", empty[ProbeReply]},
-	TypeProof:          {"proof", empty[Proof]},
-	TypeCheckpoint:     {"checkpoint", empty[Checkpoint]},
-	TypeCheckpointAsk:  {"checkpoint-ask", empty[CheckpointAsk]},
-	TypeCheckpointPart: {"checkpoint-part", empty[CheckpointPart]},
-	TypeGreet:          {"greet", empty[Greet]},
-	TypeGreetReply:     {"greet-reply", empty[GreetReply]},
-	TypePing:           {"ping", empty[Ping]},
-	TypePong:           {"pong", empty[Pong]},
-	TypeTransfer:       {"transfer", empty[TransferRequest]},
-	TypePrepare:        {"prepare", empty[PrepareRequest]},
-	TypeFinish:         {"finish", empty[FinishRequest]},
-	TypeInquire:        {"inquire", empty[InquireRequest]},
-	TypeStatus:         {"status", empty[StatusRequest]},
-	TypeCancel:         {"cancel", empty[CancelRequest]},
-	TypeBalance:        {"balance", empty[BalanceRequest]},
-	TypeAdmin:          {"admin", empty[AdminRequest]},
-	TypeReply:          {"reply", empty[Reply]},
-	TypeAudit:          {"audit", empty[AuditRequest]},
-	TypeQuery:          {"query", empty[QueryRequest]},
-	TypeChange:         {"change", empty[ChangeRequest]},
-	TypeTable:          {"table", empty[TableRequest]},
+// declaration describes one Type.
+type declaration struct {
+	name   string
+	empty  func() Message
+	layout Layout
 }
 
-func empty[T any, P interface {
+// messages is read-only.
+var messages = [...]declaration{
+	TypeHello:          declare[Hello]("hello"),
+	TypeHelloReply:     declare[HelloReply]("hello-reply"),
+	TypeRaft:           declare[Raft]("raft"),
+	TypeProbe:          declare[Probe]("probe"),
+	TypeProbeReply:     declare[ProbeReply]("probe-reply"),
+	TypeProof:          declare[Proof]("proof"),
+	TypeCheckpoint:     declare[Checkpoint]("checkpoint"),
+	TypeCheckpointAsk:  declare[CheckpointAsk]("checkpoint-ask"),
+	TypeCheckpointPart: declare[CheckpointPart]("checkpoint-part"),
+	TypeGreet:          declare[Greet]("greet"),
+	TypeGreetReply:     declare[GreetReply]("greet-reply"),
+	TypePing:           declare[Ping]("ping"),
+	TypePong:           declare[Pong]("pong"),
+	TypeTransfer:       declare[TransferRequest]("transfer"),
+	TypePrepare:        declare[PrepareRequest]("prepare"),
+	TypeFinish:         declare[FinishRequest]("finish"),
+	TypeInquire:        declare[InquireRequest]("inquire"),
+	TypeStatus:         declare[StatusRequest]("status"),
+	TypeCancel:         declare[CancelRequest]("cancel"),
+	TypeBalance:        declare[BalanceRequest]("balance"),
+	TypeAdmin:          declare[AdminRequest]("admin"),
+	TypeReply:          declare[Reply]("reply"),
+	TypeAudit:          declare[AuditRequest]("audit"),
+	TypeQuery:          declare[QueryRequest]("query"),
+	TypeChange:         declare[ChangeRequest]("change"),
+	TypeTable:          declare[TableRequest]("table"),
+	TypeAlarm:          declare[Alarm]("alarm"),
+	TypeDiskWarning:    declare[DiskWarning]("disk-warning"),
+	TypeRepair:         declare[Repair]("repair"),
+	TypeRestorePoint:   declare[RestorePoint]("restore-point"),
+}
+
+func declare[T any, P interface {
 	*T
 	Message
-}]() Message {
-	return P(new(T))
+}](name string) declaration {
+	return declaration{name, func() Message { return P(new(T)) }, LayoutOf(reflect.TypeFor[T]())}
 }
 
 // New returns an empty message of a type, or nil if the type is unknown.
@@ -129,3 +145,7 @@ func (*QueryRequest) kind() Type    { return TypeQuery }
 func (*ChangeRequest) kind() Type   { return TypeChange }
 func (*TableRequest) kind() Type    { return TypeTable }
 func (*Reply) kind() Type           { return TypeReply }
+func (*Alarm) kind() Type           { return TypeAlarm }
+func (*DiskWarning) kind() Type     { return TypeDiskWarning }
+func (*Repair) kind() Type          { return TypeRepair }
+func (*RestorePoint) kind() Type    { return TypeRestorePoint }

@@ -13,7 +13,8 @@
 //   - A client presents a token, and may then send the requests that the token's rights allow
 //     (rights.go). In an open bank, a client needs no token and may send any request, but
 //     package sameuser may refuse its Unix user.
-//   - Both sides state their wire.Protocol, and refuse one that is too old (protocol.go).
+//   - Both sides state their wire.Protocol, and refuse one that is too old. The Hello also
+//     chooses the connection's dialect, which is how the previous release connects (protocol.go).
 //
 // The set of links changes with the placement table, which lists the clusters that splits have
 // added (peers.go). A server dials the servers in its configuration and in its log, and dials a

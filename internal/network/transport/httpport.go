@@ -6,9 +6,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"io"
-
-	"raftbank/internal/support/platform"
 )
 
 // ErrHTTPPort reports that a client was given the address of an HTTP server.
@@ -48,7 +45,7 @@ func (connect Dialer) isHTTPPort(ctx context.Context, addr string, cause error) 
 	if plain, ok := errors.AsType[tls.RecordHeaderError](cause); ok {
 		return bytes.HasPrefix(plain.RecordHeader[:], []byte(httpReply))
 	}
-	if !errors.Is(cause, io.EOF) && !platform.IsConnLost(cause) {
+	if !hungUp(cause) {
 		return false
 	}
 	nc, err := connect(ctx, addr)

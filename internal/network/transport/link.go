@@ -111,7 +111,7 @@ func (l *link) send(m wire.Message) *Conn {
 // used for fault injection.
 func (l *link) sever(m wire.Message) {
 	if c := l.conn.Load(); c != nil {
-		frame := wire.Append(nil, m)
+		frame := c.dialect.Append(nil, m)
 		c.sever(frame[:len(frame)/2])
 	}
 }
@@ -218,8 +218,7 @@ func (l *link) connect(ctx context.Context, addr string) (*greeting, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	ring := l.s.o.Keys
-	h := &wire.Hello{Role: wire.RolePeer, Bank: ring.Bank, KeyID: ring.Keys[0].ID, Server: l.s.o.Server, Nonce: nonce()}
-	h.SetAddr(l.s.ownAddr())
+	h := &wire.Hello{Role: wire.RolePeer, Bank: ring.Bank, KeyID: ring.Keys[0].ID, Server: l.s.o.Server, Addr: l.s.ownAddr(), Nonce: nonce()}
 	var config *tls.Config
 	if l.s.o.Authority != nil {
 		config = l.s.o.Authority.PeerTLS()
@@ -235,7 +234,7 @@ func (l *link) connect(ctx context.Context, addr string) (*greeting, error) {
 		return nil, fmt.Errorf("the configurations differ: %s", what)
 	}
 	nc.SetDeadline(time.Now().Add(handshakeTimeout))
-	if err := dialPeer(nc, ring, l.to, h, reply); err != nil {
+	if err := g.dialPeer(ring, l.to, h); err != nil {
 		nc.Close()
 		return nil, err
 	}

@@ -30,9 +30,9 @@ const ListMaxAge = 5 * time.Second
 type ListState struct {
 	Stage  ListStage
 	Leader shard.ServerID // 0 if unknown
-	// Notice is the text of a reply with wire.StatusNotReady. If it is empty, the server is a
+	// Notice says why the server does not serve. If it is empty, the server is a
 	// follower that lacks nothing but entries.
-	Notice    string
+	Notice    wire.Notice
 	StartedAt time.Time // of the server
 	At        time.Time // of this description
 }
@@ -43,7 +43,8 @@ func (s *Server) SetListState(state ListState) { s.listState.Store(&state) }
 // mark tells a client if the list that is read afterwards may be incomplete.
 func (l *ListState) mark(reply *wire.HelloReply) {
 	if l != nil && (l.Stage != ListComplete || time.Since(l.At) > ListMaxAge) {
-		reply.SetPartialList(l.Leader)
+		reply.PartialList = true
+		reply.Leader = l.Leader
 	}
 }
 
@@ -64,16 +65,14 @@ func (l *ListState) postponement(server shard.ServerID, t *keys.Token, m wire.Me
 	case *wire.QueryRequest:
 		needsLeader = m.Strong
 	}
-	reply := &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusNotReady, Text: l.Notice}
+	request := wire.HeaderOf(m).Request
 	switch {
-	case l.Notice != "":
+	case l.Notice != wire.Notice{}:
+		return l.Notice.Reply(request)
 	case needsLeader:
-		reply.Status = wire.StatusNotLeader
-		reply.Leader = l.Leader
-	default:
-		reply.Text = wire.Notice{Server: server, Detail: "has not caught up with a leader since its start, so it cannot tell whether this token is revoked"}.Encode()
+		return &wire.Reply{Request: request, Status: wire.StatusNotLeader, Leader: l.Leader}
 	}
-	return reply
+	return wire.NoticeAbout(server, "has not caught up with a leader since its start, so it cannot tell whether this token is revoked").Reply(request)
 }
 
 // allows reports whether an administrative request is served before the server has caught up. Those

@@ -3,6 +3,7 @@ package transport
 import (
 	"bufio"
 	"encoding/hex"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -15,8 +16,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// admitted says for each release of testdata/handshakes.txt whether this one works with it.
-var admitted = map[string]bool{"0.2.0": false, "0.5.0": false, "0.7.0": false, "0.8.0": false, "0.10.0": false, "0.11.0": true}
+// refused are the releases of testdata/handshakes.txt with which this one does not work.
+var refused = []string{"0.2.0", "0.5.0", "0.7.0", "0.8.0", "0.10.0"}
 
 // recorded returns the first frame of a release's client, peer or server.
 func recorded(t *testing.T, release, side string) []byte {
@@ -32,84 +33,135 @@ func recorded(t *testing.T, release, side string) []byte {
 
 // clientHello returns the Hello of a current client, for tests that write frames themselves.
 func clientHello() *wire.Hello {
-	h := &wire.Hello{Role: wire.RoleClient}
-	h.StateProtocol()
-	return h
+	return &wire.Hello{Protocol: wire.CurrentProtocol, Role: wire.RoleClient}
 }
 
-// replyTo sends a server a frame on a new connection, and returns its reply.
-func replyTo(t *testing.T, s *testServer, frame []byte) *wire.HelloReply {
+// connectAndSend sends a server some bytes on a new connection.
+func connectAndSend(t *testing.T, s *testServer, frames []byte) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	nc, err := net.Dial("tcp", s.Addr())
 	require.NoError(t, err)
-	defer nc.Close()
-	_, err = nc.Write(frame)
+	t.Cleanup(func() { nc.Close() })
+	_, err = nc.Write(frames)
 	require.NoError(t, err)
-	reply, err := expect[*wire.HelloReply](bufio.NewReader(nc))
-	require.NoError(t, err)
-	return reply
+	return nc, bufio.NewReader(nc)
 }
 
-// replayServer returns the address of a server that answers every Hello with a frame, and the Hellos.
-func replayServer(t *testing.T, frame []byte) (string, <-chan *wire.Hello) {
+// listen serves connections one at a time, and returns its address.
+func listen(t *testing.T, serve func(net.Conn)) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	hellos := make(chan *wire.Hello, 1)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
-			h, _ := expect[*wire.Hello](bufio.NewReader(nc))
-			select {
-			case hellos <- h:
-			default:
-			}
-			_, _ = nc.Write(frame) // the dialler reports a failure
+			serve(nc)
 			nc.Close()
 		}
 	})
 	t.Cleanup(wg.Wait)
 	t.Cleanup(func() { l.Close() })
-	return l.Addr().String(), hellos
+	return l.Addr().String()
+}
+
+// tamper returns the address of a proxy for a server. It replaces the first frame of each connection
+// by what edit returns, or hangs up if that is nil.
+func tamper(t *testing.T, s *testServer, edit func(wire.Frame) []byte) string {
+	return listen(t, func(nc net.Conn) {
+		r := bufio.NewReader(nc)
+		f, err := wire.NextFrame(r, handshakeBytes)
+		if err != nil {
+			return
+		}
+		hello := edit(f)
+		if hello == nil {
+			return
+		}
+		server, err := net.Dial("tcp", s.Addr())
+		if err != nil {
+			return
+		}
+		// The dialler reports any failure.
+		var wg sync.WaitGroup
+		wg.Go(func() {
+			_, _ = io.Copy(nc, server)
+			nc.Close()
+		})
+		_, _ = server.Write(hello)
+		_, _ = io.Copy(server, r)
+		server.Close()
+		wg.Wait()
+	})
+}
+
+// linkThrough starts server 2, and returns server 1, which reaches it through tamper.
+func linkThrough(t *testing.T, edit func(wire.Frame) []byte) *testServer {
+	two := start(t, 2, func(o *Options) { o.Peers = []shard.Server{{ID: 1, Addr: listen(t, func(net.Conn) {})}} })
+	proxy := tamper(t, two, edit)
+	return start(t, 1, func(o *Options) { o.Peers = []shard.Server{{ID: 2, Addr: proxy}} })
 }
 
 func TestOldClientsAreRefused(t *testing.T) {
-	for release, ok := range admitted {
-		t.Run(release, func(t *testing.T) {
+	hellos := map[string][]byte{
+		"a low number in a current frame": wire.Append(nil, &wire.Hello{Protocol: wire.MinProtocol - 1, Role: wire.RoleClient}),
+		"the frame of 0.1.0":              wire.EndFrame(wire.BeginFrame(nil, 2, wire.TypeHello), 0),
+	}
+	for _, release := range refused {
+		hellos["a client of "+release] = recorded(t, release, "client")
+		hellos["a peer of "+release] = recorded(t, release, "peer")
+	}
+	for name, hello := range hellos {
+		t.Run(name, func(t *testing.T) {
 			s := start(t, 1, nil)
-			reply := replyTo(t, s, recorded(t, release, "client"))
-			if ok {
-				require.Empty(t, reply.Refuse)
-				return
-			}
+			_, r := connectAndSend(t, s, hello)
+			reply, err := expect[*wire.HelloReply](r, current{})
+			require.NoError(t, err)
 			require.Contains(t, reply.Refuse, "upgrade it")
-			require.Equal(t, release == "0.2.0", reply.Legacy, "0.2.0 reads only frames of version 7")
 			s.log.await(t, `msg="connection refused" remote=127.0.0.1:`)
 		})
 	}
 }
 
-func TestOldServersAreRefused(t *testing.T) {
-	for release, ok := range admitted {
-		t.Run(release, func(t *testing.T) {
-			addr, _ := replayServer(t, recorded(t, release, "server"))
-			c, _, err := Dial(t.Context(), addr, wire.Hello{})
-			if ok {
-				require.NoError(t, err)
-				c.Close()
-				return
-			}
-			require.ErrorIs(t, err, ErrOldServer)
-
-			// A server does not link to it either, and logs why.
-			s := start(t, 2, func(o *Options) { o.Peers = []shard.Server{{ID: 1, Addr: addr}} })
-			s.log.await(t, ErrOldServer.Error())
-		})
-	}
+// A refusal would be final, but a later release tries an older dialect if the server hangs up.
+func TestServerHangsUpOnANewerHello(t *testing.T) {
+	_, r := connectAndSend(t, start(t, 1, nil), wire.EndFrame(wire.BeginFrame(nil, wire.Version+1, wire.TypeHello), 0))
+	_, err := r.ReadByte()
+	require.ErrorIs(t, err, io.EOF)
 }
 
-func TestOldPeersAreRefused(t *testing.T) {
-	for release, ok := range admitted {
-		reply := replyTo(t, start(t, 2, nil), recorded(t, release, "peer"))
-		require.Equal(t, !ok, strings.Contains(reply.Refuse, "upgrade it"), "%s: %s", release, reply.Refuse)
-	}
+func TestProofsCoverTheProtocol(t *testing.T) {
+	one := linkThrough(t, func(f wire.Frame) []byte {
+		m, err := f.Message()
+		if err != nil {
+			return nil
+		}
+		m.(*wire.Hello).Protocol = wire.MinProtocol
+		return wire.Append(nil, m)
+	})
+	one.log.await(t, "server 2 does not hold key 7")
+}
+
+// withField returns the frame of m with a field that this release does not know.
+func withField(m wire.Message, tag byte) []byte {
+	return wire.EndFrame(append(wire.Append(nil, m), tag, 1, 0, 0, 0, 1), 0)
+}
+
+func TestRequestWithAnUnknownFieldIsRefused(t *testing.T) {
+	const skippable, required = 100, 100 + 128
+	s := start(t, 1, nil)
+	nc, r := connectAndSend(t, s, wire.Append(nil, clientHello()))
+	_, err := expect[*wire.HelloReply](r, current{})
+	require.NoError(t, err)
+	second := &wire.StatusRequest{Request: 2}
+	_, err = nc.Write(append(withField(&wire.StatusRequest{Request: 1}, required), withField(second, skippable)...))
+	require.NoError(t, err)
+
+	// Only the second request is served, so the connection is still usable.
+	require.Equal(t, second, s.in.next(t).m)
+
+	// The first may succeed on another server.
+	reply, err := expect[*wire.Reply](r, current{})
+	require.NoError(t, err)
+	require.EqualValues(t, 1, reply.Request)
+	require.Equal(t, wire.StatusNotReady, reply.Status)
+	require.Equal(t, wire.CodeUnknownField, reply.Code)
 }

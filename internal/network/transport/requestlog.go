@@ -59,7 +59,7 @@ func newClientLog(log *requestlog.Log, remote string, h *wire.Hello, token *keys
 	if log == nil {
 		return nil
 	}
-	l := &clientLog{log: log, caller: requestlog.Entry{Remote: remote}, delegated: h.LogsCallers(), open: map[uint64]*openRequest{}}
+	l := &clientLog{log: log, caller: requestlog.Entry{Remote: remote}, delegated: h.LogsCallers, open: map[uint64]*openRequest{}}
 	if token != nil {
 		l.caller.Token = token.Name
 		l.delegated = l.delegated && token.Rights.Allow(keys.Accounts) && token.Rights.Allow(keys.Operate)

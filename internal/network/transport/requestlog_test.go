@@ -24,7 +24,7 @@ func loggedBy(t *testing.T, held keys.Rights, logsCallers bool, talk func(ask fu
 	s := start(t, 1, func(o *Options) { o.Authority, o.Requests = own, log })
 	h := wire.Hello{Token: token(t, own, held, time.Hour)}
 	if logsCallers {
-		h.SetLogsCallers()
+		h.LogsCallers = true
 	}
 	c, _, err := Dial(t.Context(), s.Addr(), h)
 	require.NoError(t, err)

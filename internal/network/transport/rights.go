@@ -262,7 +262,6 @@ func queryName(kind wire.QueryKind) string {
 
 // Refusal returns the reason why the token with the given name and rights may not send m, or "" if
 // it may. Clients call it too, to avoid sending a request that would be refused.
-// wire.Reply.LacksRight depends on the first words of the text.
 func Refusal(name string, held keys.Rights, m wire.Message) string {
 	need, what, ok := rightFor(held, m)
 	switch {
@@ -274,6 +273,19 @@ func Refusal(name string, held keys.Rights, m wire.Message) string {
 		return fmt.Sprintf("token %s has the rights %s, but %q requires %s%s%s", name, held, what, right, adviceOnRights, held|need)
 	}
 	return ""
+}
+
+// forbiddenReply returns the reply to a request that a token may not send, or nil.
+func forbiddenReply(t *keys.Token, m wire.Message) *wire.Reply {
+	why := RefusalOf(t, m)
+	if why == "" {
+		return nil
+	}
+	reply := &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusBadRequest, Text: why}
+	if _, _, known := rightFor(t.Rights, m); known { // no right would help with a later release's request
+		reply.Code = wire.CodeMissingRight
+	}
+	return reply
 }
 
 // RefusalOf is Refusal for a whole token. It does not advise more rights for a token with limits,

@@ -106,7 +106,7 @@ func (s *Server) acceptTLS(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	line, err := handshakeTLS(ctx, nc, tls.Server, s.o.Authority.ServerTLS())
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) && plain.Conn != nil {
-		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken, Legacy: true})) // best effort
+		_, _ = nc.Write(wire.AppendPlainRefusal(nil, noToken)) // best effort
 		return nil, errors.New("the client does not use TLS, so it has no token")
 	}
 	return line, err
@@ -137,7 +137,7 @@ func refuseTLS(nc net.Conn, r *bufio.Reader) error {
 }
 
 func openAnswer() []byte {
-	return wire.Append(nil, &wire.HelloReply{Refuse: takesNoToken, Legacy: true})
+	return wire.AppendPlainRefusal(nil, takesNoToken)
 }
 
 // isOpenBank reports whether a TLS handshake failed because the server answered with the refusal of

@@ -7,6 +7,7 @@ import (
 	"net"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -144,13 +145,16 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 			if why == "" {
 				allowed[right]++
 				if admin, ok := m.(*wire.AdminRequest); ok && admin.Kind == wire.AdminHello { // the transport answers it
-					answer, err := expect[*wire.Reply](r)
+					answer, err := expect[*wire.Reply](r, current{})
 					require.NoError(t, err)
 					require.Equal(t, wire.StatusOK, answer.Status)
 					continue
 				}
 				if prepare, ok := m.(*wire.PrepareRequest); ok {
 					prepare.CheckDigests() // sets DigestsMatch, as the transport does
+				}
+				if q, ok := m.(*wire.QueryRequest); ok {
+					require.NoError(t, query.Parse(q))
 				}
 				if status, ok := m.(*wire.StatusRequest); ok {
 					status.ReadOnly = right == keys.Read || right == keys.Operate
@@ -159,6 +163,9 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 				continue
 			}
 			want := &wire.Reply{Request: uint64(i), Status: wire.StatusBadRequest, Text: why}
+			if !strings.HasPrefix(why, "no right allows") {
+				want.Code = wire.CodeMissingRight
+			}
 			got, err := wire.ReadFrame(r)
 			require.NoError(t, err, "%s", right)
 			require.Equal(t, want, got, "%s", right)

@@ -236,7 +236,7 @@ func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 	nc, reply := g.nc, g.reply
 	t.Cleanup(func() { nc.Close() })
 	nc.SetDeadline(time.Now().Add(wait))
-	send(t, nc, &wire.Proof{MAC: proof(key, dialContext, h, reply)})
+	send(t, nc, &wire.Proof{MAC: proof(key, dialContext, g.dialect.Signed(h, reply))})
 	return nc
 }
 
@@ -341,7 +341,7 @@ func TestProtocolViolationsCloseTheConnection(t *testing.T) {
 		{"garbage for hello", bytes.Repeat([]byte("x"), 1000), "too large"},
 		{"request before hello", wire.Append(nil, &wire.StatusRequest{}), "expected hello"},
 		{"large hello", append([]byte{0, 0, 4, 0}, make([]byte, 10)...), "too large"},
-		{"unknown role", wire.Append(nil, &wire.Hello{Role: 3}), "unknown role 3"},
+		{"unknown role", wire.Append(nil, &wire.Hello{Protocol: wire.CurrentProtocol, Role: 3}), "unknown role 3"},
 		{"damaged frame", append(bytes.Clone(hello), damaged...), "checksum"},
 		{"oversize frame", append(bytes.Clone(hello), 0xff, 0xff, 0xff, 0, 0, 0, 0, 0), "too large"},
 		{"raft message", wire.Append(bytes.Clone(hello), &wire.Raft{}), "a client may not send a raft message"},

@@ -281,7 +281,7 @@ func (n *node) listen(addr string) (err error) {
 	} else if n.keys.Open {
 		n.o.Logger.Info("this bank is open: any process on this machine can use it without a token")
 	}
-	notice := wire.Notice{Server: n.o.Server, Detail: "is reading its log"}.Encode()
+	notice := wire.NoticeAbout(n.o.Server, "is reading its log")
 	n.front = newFront(n.net, notice)
 	if n.o.Trace {
 		n.trace = trace.NewRecorder(n.o.Server)

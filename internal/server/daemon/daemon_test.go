@@ -261,7 +261,7 @@ func TestClusterCommitsThroughFailures(t *testing.T) {
 		if err != nil {
 			return false, err.Error()
 		}
-		return reply.Status == wire.StatusNotReady && strings.Contains(reply.Text, "waits to hear from server 1, 3 of C1"), reply.Text
+		return reply.Status == wire.StatusNotReady && strings.Contains(reply.Text, "is waiting for servers 1 and 3 of C1"), reply.Text
 	})
 	c.start(1)
 	c.start(3)

@@ -24,20 +24,20 @@ type front struct {
 	inbox *inbox
 	net   network
 	trace *trace.Recorder // may be nil
-	// closedText is the reason for refusing requests during startup. It is nil once open has been
+	// closed is the reason for refusing requests during startup. It is nil once open has been
 	// called.
-	closedText atomic.Pointer[string]
+	closed atomic.Pointer[wire.Notice]
 }
 
-// newFront returns a front that refuses requests, with text as the reason, until open is called.
-func newFront(net network, text string) *front {
+// newFront returns a front that refuses requests, with the notice as the reason, until open is called.
+func newFront(net network, notice wire.Notice) *front {
 	f := &front{inbox: newInbox(), net: net}
-	f.closedText.Store(&text)
+	f.closed.Store(&notice)
 	return f
 }
 
 // open lets requests through to the server.
-func (f *front) open() { f.closedText.Store(nil) }
+func (f *front) open() { f.closed.Store(nil) }
 
 // Peer implements transport.Handler.
 func (f *front) Peer(from shard.ServerID, m wire.Message) { f.inbox.putPeer(from, m) }
@@ -55,8 +55,8 @@ func (f *front) Client(conn uint64, token string, m wire.Message) {
 		reply.Body, _ = json.Marshal(f.net.Addresses()) // a map of strings
 	} else if ok && a.Kind == wire.AdminTrace {
 		f.readTrace(a, &reply)
-	} else if text := f.closedText.Load(); text != nil {
-		reply.Status, reply.Text = wire.StatusNotReady, *text
+	} else if notice := f.closed.Load(); notice != nil {
+		reply = *notice.Reply(reply.Request)
 	} else if f.inbox.putClient(conn, token, m) {
 		return
 	} else {

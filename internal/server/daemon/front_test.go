@@ -102,7 +102,7 @@ func TestInboxLimitsQueriesPerConnection(t *testing.T) {
 func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 	var replies []*wire.Reply
 	net := &replyNet{replies: &replies}
-	f := newFront(net, "server 1 waits to hear from server 2 of C1")
+	f := newFront(net, wire.NoticeAbout(1, "is reading its log"))
 	ask := func(m wire.Message) *wire.Reply {
 		replies = nil
 		f.Client(3, "", m)
@@ -115,7 +115,7 @@ func TestFrontAnswersWhatNeedsNoReplica(t *testing.T) {
 
 	// Before the replica runs, the front refuses transfers, but reports addresses.
 	got := ask(&wire.TransferRequest{Header: header})
-	want := &wire.Reply{Request: 9, Status: wire.StatusNotReady, Text: "server 1 waits to hear from server 2 of C1"}
+	want := &wire.Reply{Request: 9, Status: wire.StatusNotReady, Text: "server 1 is reading its log"}
 	require.Equal(t, want, got, "before the replica runs")
 	addresses := ask(&wire.AdminRequest{Header: header, Kind: wire.AdminAddresses})
 	require.Equal(t, `{"10":"d.example:9010"}`, string(addresses.Body), "addresses")

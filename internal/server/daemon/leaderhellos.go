@@ -128,7 +128,7 @@ func (l leaderSurvey) dialLeader(ctx context.Context, cluster shard.ID, s shard.
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, partial := hello.PartialList(); partial || hello.Shard != cluster {
+	if hello.PartialList || hello.Shard != cluster {
 		c.Close()
 		return nil, nil, fmt.Errorf("it does not lead %s", cluster)
 	}

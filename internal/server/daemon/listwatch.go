@@ -1,10 +1,8 @@
 package daemon
 
 import (
-	"cmp"
 	"time"
 
-	"raftbank/internal/core/wire"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/eventloop"
 	"raftbank/internal/server/raftgroup"
@@ -52,7 +50,7 @@ func (w *listWatch) assess(s *eventloop.Server) transport.ListState {
 	next := transport.ListState{StartedAt: w.state.StartedAt, At: w.state.At}
 	r := s.Replica()
 	if r == nil {
-		next.Notice = s.Waiting().Encode()
+		next.Notice = s.Waiting()
 		return next
 	}
 	g := r.Group
@@ -63,7 +61,7 @@ func (w *listWatch) assess(s *eventloop.Server) transport.ListState {
 		next.Stage = transport.ListComplete
 	case g.Replaying():
 		next.Stage = transport.ListReplaying
-		next.Notice = cmp.Or(g.Alarm(), wire.Notice{Server: raftgroup.ServerOf(g.ID()), Detail: g.Note()}.Encode())
+		next.Notice = g.Notice()
 	case w.state.Stage >= transport.ListCaughtUp, w.hasLeadersLog(r):
 		next.Stage = transport.ListCaughtUp
 	case g.Alarm() != "": // it never gets another entry, and its operator must be able to inspect it

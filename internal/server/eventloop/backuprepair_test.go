@@ -225,8 +225,8 @@ func TestBlockIsNotLostWhileAPeerIsStarting(t *testing.T) {
 		return false
 	}
 	s.drop = func(_, _ shard.ServerID, m wire.Message) bool { // copies take longer than other messages
-		reply, ok := m.(*wire.Reply)
-		return ok && len(reply.Body) > store.BlockRows*ledger.RowSize
+		rows, ok := m.(*wire.Repair)
+		return ok && len(rows.Body) > store.BlockRows*ledger.RowSize
 	}
 	s.tick(30)
 	s.wantStalled(ids...)

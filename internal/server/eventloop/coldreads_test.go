@@ -31,7 +31,7 @@ func searchFor(q serverapi.SearchQuery) wire.Message {
 }
 
 func metadataList() wire.Message {
-	return strong(query.Accounts, query.AccountsArgs{AccountList: query.AccountList{Options: wire.AccountOptions{Metadata: true}}})
+	return strong(query.Accounts, query.AccountsArgs{AccountList: query.AccountList{Options: query.AccountOptions{Metadata: true}}})
 }
 
 // coldQuery is a request for a page of old things.
@@ -45,7 +45,7 @@ type coldQuery struct {
 
 func (s *coldSite) queries() []coldQuery {
 	paid := coldID(coldPayment, 7)
-	now := query.At(1)
+	const now = 1
 	report := query.ReportArgs{Query: query.Encode(serverapi.ReportQuery{
 		Span: ledger.Span{To: 60000, KnownNs: 1}, End: s.lead.state().RowCount(), Limit: 100,
 	})}
@@ -53,9 +53,9 @@ func (s *coldSite) queries() []coldQuery {
 	return []coldQuery{
 		{name: "statement", request: strong(query.Statement, query.StatementArgs{Account: 1}), each: "private"},
 		{name: "statement with holds", request: strong(query.Statement, query.StatementArgs{Account: 5}), each: "hold_ended"},
-		{name: "period", request: strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}), each: "private"},
+		{name: "period", request: strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Interval{FromNs: 0, ToNs: 2}}), each: "private"},
 		{name: "payment", request: strong(query.Transfer, query.ByID{ID: paid})},
-		{name: "payment with its refunds", request: strong(query.Transfer, query.ByID{ID: paid, WithRefunds: 1})},
+		{name: "payment with its refunds", request: strong(query.Transfer, query.ByID{ID: paid, WithRefunds: true})},
 		{name: "capture", request: strong(query.Transfer, query.ByID{ID: coldID(coldCapture, 7)})},
 		{name: "refunds", request: strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}), each: "refund_of"},
 		{name: "payer's holds", request: strong(query.Holds, query.HoldsArgs{AccountPage: query.AccountPage{Account: 5}}), each: "private"},
@@ -64,7 +64,7 @@ func (s *coldSite) queries() []coldQuery {
 		{name: "ended hold", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldEndedHold, 7)})},
 		{name: "metadata", request: metadataList(), each: "private"},
 		{name: "account changes", request: strong(query.AccountChanges, query.AccountPage{Account: 1}), each: "version"},
-		{name: "past accounts", request: strong(query.PastAccounts, query.PastAccountsArgs{At: now, Accounts: s.named}), each: "customer-"},
+		{name: "past accounts", request: strong(query.PastAccounts, query.PastAccountsArgs{AtNs: now, Accounts: s.named}), each: "customer-"},
 		{name: "closing balances", request: strong(query.Closing, query.ClosingArgs{Cursor: "1"}), each: "balance"},
 		{name: "events", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000}), each: "private"},
 		{name: "events of accounts", request: strong(query.Events, query.EventsArgs{Cursor: "0", Limit: 8000, Types: accountEvents}), each: "customer-"},
@@ -80,12 +80,12 @@ func (s *coldSite) queries() []coldQuery {
 		{name: "trial balance", request: strong(query.TrialBalance, report)},
 		{name: "group", request: strong(query.Group, report)},
 		{name: "overdrawn", request: strong(query.Overdrawn, report)},
-		{name: "past totals", request: strong(query.PastTotals, query.PastTotalsArgs{At: now})},
+		{name: "past totals", request: strong(query.PastTotals, query.PastTotalsArgs{AtNs: now})},
 		{name: "payment totals", request: strong(query.PaymentTotals, query.TotalsArgs{Query: `{"bounds":[0,2]}`})},
 		{name: "customer sums", request: strong(query.CustomerSums, struct{}{})},
 		{name: "ranking", request: strong(query.Ranking, query.RankingArgs{Query: "{}"})},
 		{name: "decimals", request: strong(query.Decimals, query.DecimalsArgs{})},
-		{name: "finality", request: strong(query.Finality, query.AtTime{At: now})},
+		{name: "finality", request: strong(query.Finality, query.AtTime{AtNs: now})},
 		{name: "chart", request: strong(query.Chart, query.AtTime{})},
 		{name: "datastore", request: datastore(`{"from":3}`), each: "intra"},
 		{name: "datastore of an account", request: datastore(`{"account":"3","before":4000}`), each: "intra"},
@@ -146,7 +146,7 @@ func TestOtherRequestsReadTheDiskOutsideTheLoop(t *testing.T) {
 		name    string
 		request wire.Message
 	}{
-		{"id check", wire.NewLookup(wire.Header{}, ids)},
+		{"id check", &wire.StatusRequest{IDs: ids, Lookup: true}},
 		{"status of ids", &wire.StatusRequest{IDs: ids}},
 		{"inquiry", inquiryAbout(ids...)},
 		{"balance", &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1, 5}}},
@@ -167,7 +167,7 @@ func TestOtherRequestsReadTheDiskOutsideTheLoop(t *testing.T) {
 
 	// A new type of request needs a row above.
 	for kind := wire.TypeTransfer; kind < math.MaxUint8; kind++ {
-		if wire.New(kind) != nil && kind != wire.TypeReply {
+		if wire.HeaderOf(wire.New(kind)) != nil {
 			require.True(t, covered[kind], kind.String())
 		}
 	}
@@ -207,7 +207,7 @@ func TestOldVotesAreReadOutsideTheLoop(t *testing.T) {
 		s.wantReply(s.answers[0], wire.StatusOK, "")
 	}
 	for _, m := range []wire.Message{
-		wire.NewLookup(wire.Header{}, []ledger.TransferID{op.ID()}),
+		&wire.StatusRequest{IDs: []ledger.TransferID{op.ID()}, Lookup: true},
 		&wire.StatusRequest{IDs: []ledger.TransferID{op.ID()}},
 		inquiryAbout(op.ID()),
 		&wire.AdminRequest{Kind: wire.AdminInDoubt},
@@ -319,15 +319,14 @@ func TestSearchOfAccountsPausesBetweenAccounts(t *testing.T) {
 
 func TestBalanceReadsItsMetadataOutsideTheLoop(t *testing.T) {
 	s := newColdSite(t)
-	text, included := s.request(wire.NewBalanceWithMetadata(wire.Header{}, s.named[3])).Metadata()
-	require.True(t, included)
+	text := s.request(&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{s.named[3]}, WithMetadata: true}).Metadata
 	require.Contains(t, text, "private")
 	require.Zero(t, s.lead.reads.inLoop)
 	require.NotZero(t, s.lead.reads.inJobs)
 
 	// Metadata that is erased while its job runs is not returned.
 	s.holdJobs = true
-	s.request(wire.NewBalanceWithMetadata(wire.Header{}, s.named[4]))
+	s.request(&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{s.named[4]}, WithMetadata: true})
 	s.runHeld()
 	s.change(ledger.Settings{Account: s.named[4], Version: 1, SetsMetadata: true}.Change())
 	s.finishHeld()
@@ -344,7 +343,7 @@ func TestAnswersInMemoryNeedNoJob(t *testing.T) {
 		"balance":     &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}},
 		"account":     strong(query.Accounts, query.AccountsArgs{Accounts: s.named[:1]}),
 		"new payment": strong(query.Transfer, query.ByID{ID: paid.ID()}),
-		"id check":    wire.NewLookup(wire.Header{}, []ledger.TransferID{paid.ID()}),
+		"id check":    &wire.StatusRequest{IDs: []ledger.TransferID{paid.ID()}, Lookup: true},
 	} {
 		require.Equal(t, wire.StatusOK, s.request(m).Status, name)
 		require.Empty(t, s.lead.held, name)
@@ -371,7 +370,7 @@ func TestAnswersLackTextErasedMeanwhile(t *testing.T) {
 	skip.Slow(t)
 	for name, m := range map[string]wire.Message{
 		"statement": strong(query.Statement, query.StatementArgs{Account: 1}),
-		"period":    strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Between(0, 2)}),
+		"period":    strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Interval{FromNs: 0, ToNs: 2}}),
 		"payment":   strong(query.Transfer, query.ByID{ID: coldID(coldPayment, 0)}),
 		"holds":     strong(query.HoldsFor, query.AccountPage{Account: 6}),
 		"metadata":  metadataList(),

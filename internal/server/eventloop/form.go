@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
@@ -208,7 +209,7 @@ func (s *Server) logFormed() {
 func (s *Server) Waiting() wire.Notice {
 	me, cluster := s.o.Replica.Server, s.cluster.Shard
 	say := func(format string, args ...any) wire.Notice {
-		return wire.Notice{Server: me, Detail: fmt.Sprintf(format, args...)}
+		return wire.NoticeAbout(me, fmt.Sprintf(format, args...))
 	}
 	if s.repairs.stall != nil {
 		return say("has paused: %s", s.Repairs().Text)
@@ -229,7 +230,9 @@ func (s *Server) Waiting() wire.Notice {
 		return say("has an empty data directory, but %s already has a log: restore its directory, or run raftbank replace %s", cluster, me)
 	}
 	if peers := s.bootstrapper.WaitingFor(); len(peers) > 0 {
-		return wire.Notice{Code: wire.NoticeWaiting, Server: me, Peers: namesOf(peers), Cluster: cluster.String()}
+		notice := say("is waiting for %s of %s", serverList(peers), cluster)
+		notice.Code = wire.CodeWaiting
+		return notice
 	}
 	if servers := s.bootstrapper.NotFounding(); len(servers) > 0 {
 		return say("found no data on any server of %s, and server %s may not found a new bank: put the data directories back, "+
@@ -244,10 +247,20 @@ func (s *Server) Waiting() wire.Notice {
 // logWaiting logs what the server is waiting for.
 func (s *Server) logWaiting() {
 	notice, event := s.Waiting(), raftgroup.EventWaiting
-	if notice.Code == wire.NoticeWaiting {
+	if notice.Code == wire.CodeWaiting {
 		event = raftgroup.EventWaitingForPeer
 	}
-	s.event(raftgroup.LevelInfo, notice.String(), raftgroup.EventKey, event)
+	s.event(raftgroup.LevelInfo, notice.Text, raftgroup.EventKey, event)
+}
+
+// serverList returns "server 2" or "servers 2, 3 and 4".
+func serverList(ids []shard.ServerID) string {
+	names := namesOf(ids)
+	last := len(names) - 1
+	if last == 0 {
+		return "server " + names[0]
+	}
+	return "servers " + strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
 func namesOf[T fmt.Stringer](ids []T) []string {
@@ -271,8 +284,6 @@ func (s *Server) stepForming(in *Input) {
 		return
 	}
 	if h := wire.HeaderOf(in.Message); h != nil {
-		s.notReadyReplies = append(s.notReadyReplies, raftgroup.Send{Conn: in.Conn, Message: &wire.Reply{
-			Request: h.Request, Status: wire.StatusNotReady, Text: s.Waiting().Encode(),
-		}})
+		s.notReadyReplies = append(s.notReadyReplies, raftgroup.Send{Conn: in.Conn, Message: s.Waiting().Reply(h.Request)})
 	}
 }

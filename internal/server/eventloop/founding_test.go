@@ -45,7 +45,7 @@ func TestServersThatMayNotFoundStillJoin(t *testing.T) {
 }
 
 func foundingQuery() wire.Message {
-	return query.Finality.With(query.AtTime{At: query.At(0)}).Message(wire.Header{}, false)
+	return query.Finality.With(query.AtTime{}).Message(wire.Header{}, false)
 }
 
 // finality decodes the last reply.

@@ -81,7 +81,7 @@ func TestRequestsWithOldIDsReadNothingInTheLoop(t *testing.T) {
 	}{
 		"payments":           {transfers(payments...), coldItems},
 		"a copy of payments": {again, 0}, // they are reported as runs
-		"id check":           {wire.NewLookup(wire.Header{}, oldIDs()), coldItems},
+		"id check":           {&wire.StatusRequest{IDs: oldIDs(), Lookup: true}, coldItems},
 		"status":             {&wire.StatusRequest{IDs: oldIDs()}, coldItems},
 		"inquiry":            {&wire.InquireRequest{Poison: true, Items: inquiries}, coldItems},
 		"finish":             {&wire.FinishRequest{Blocks: []txn.Block{s.keys.SignAt(1, shard.FirstVersion, txn.Stamp{}, outcomes)}}, 0},
@@ -210,7 +210,7 @@ func TestIDCheckDoesNotQueueBehindOtherReads(t *testing.T) {
 		s.request(transfers(coldOperation(coldPayment, n)))
 	}
 	s.holdJobs = false // the jobs that were held stay so
-	s.request(wire.NewLookup(wire.Header{}, oldIDs()))
+	s.request(&wire.StatusRequest{IDs: oldIDs(), Lookup: true})
 	require.Len(t, s.results(), coldItems)
 }
 
@@ -229,7 +229,7 @@ func TestLookupsDoNotQueueBehindPages(t *testing.T) {
 func TestIDCheckGetsKeepalivesAndOneReply(t *testing.T) {
 	s := newColdSite(t)
 	s.holdJobs = true
-	s.request(wire.NewLookup(wire.Header{}, oldIDs()))
+	s.request(&wire.StatusRequest{IDs: oldIDs(), Lookup: true})
 	s.replies = 0
 	s.tick(10)
 	require.GreaterOrEqual(t, s.replies, 4)

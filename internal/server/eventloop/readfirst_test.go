@@ -44,25 +44,30 @@ func TestRequestFailsAloneAtALostBlock(t *testing.T) {
 	for name, c := range map[string]struct {
 		request wire.Message
 		status  wire.Status
-		first   wire.Result // the result of item 0, which needs the block
+		first   wire.Result // with StatusOK: the result of item 0, which needs the block
 		pays    bool        // the request also has the new payment
 	}{
 		"retry":                  {transfers(old, fresh), wire.StatusOK, noVote, true},
 		"token for refunds only": {restricted, wire.StatusOK, noVote, true},
 		"refund":                 {transfers(refund, fresh), wire.StatusOK, wire.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut}, true},
 		"inquiry":                {inquiryAbout(old.ID(), coldID(coldPayment, 20)), wire.StatusOK, noVote, false},
-		"cancellation":           {&wire.CancelRequest{IDs: []ledger.TransferID{old.ID(), fresh.ID()}}, wire.StatusBusy, noVote, false},
-		"refusal of an id":       {&wire.ChangeRequest{Changes: []ledger.Change{ledger.RefuseID(old.ID(), ledger.ReasonNoAccount)}}, wire.StatusBusy, noVote, false},
+		"cancellation":           {&wire.CancelRequest{IDs: []ledger.TransferID{old.ID(), fresh.ID()}}, wire.StatusBusy, wire.Result{}, false},
+		"refusal of an id":       {&wire.ChangeRequest{Changes: []ledger.Change{ledger.RefuseID(old.ID(), ledger.ReasonNoAccount)}}, wire.StatusBusy, wire.Result{}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newColdSite(t)
 			s.loseUnnoticed(s.firstRowOf(old.ID()))
 			s.request(c.request)
 
-			require.NotEmpty(t, s.results())
-			require.Equal(t, c.first, s.results()[0])
-			for _, other := range s.results()[1:] {
-				require.NotEqual(t, ledger.ResultDefer, other.Code)
+			if c.status == wire.StatusBusy {
+				require.Equal(t, []uint32{0}, s.answers[0].Damaged)
+				require.Empty(t, s.results())
+			} else {
+				require.NotEmpty(t, s.results())
+				require.Equal(t, c.first, s.results()[0])
+				for _, other := range s.results()[1:] {
+					require.NotEqual(t, ledger.ResultDefer, other.Code)
+				}
 			}
 			s.wantReply(s.answers[0], c.status, "")
 			s.wantNoReadsInLoops()

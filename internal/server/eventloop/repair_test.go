@@ -113,7 +113,7 @@ func (s *agedSite) rowOf(payment int) uint64 {
 }
 
 func allRows() wire.Message {
-	return &wire.QueryRequest{Kind: query.Rows.Number, Cursor: "0", Limit: 1600}
+	return query.Rows.With(query.RowsArgs{Cursor: "0", Limit: 1600}).Message(wire.Header{}, false)
 }
 
 // wantRows reads every server's history, as a backup does, and checks the bank.
@@ -157,7 +157,7 @@ func (s *agedSite) erasures(payments []int) (changes []ledger.Change) {
 	return changes
 }
 
-func dropRepairs(_, _ shard.ServerID, m wire.Message) bool { return repair.IsMessage(m) }
+func dropRepairs(_, _ shard.ServerID, m wire.Message) bool { return wire.TypeOf(m) == wire.TypeRepair }
 
 func TestReadsWaitForTheRepair(t *testing.T) {
 	s := newAgedSite(t, agedOptions{servers: 3})
@@ -165,10 +165,10 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 	replica := n.server.Replica()
 	for i, m := range []wire.Message{
 		allRows(),
-		&wire.QueryRequest{Kind: query.Transfer.Number, Strong: true, ID: id},
-		&wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 21},
-		&wire.QueryRequest{Kind: query.Events.Number, Cursor: "0", Limit: 100},
-		&wire.QueryRequest{Kind: query.Related.Number, Strong: true, Text: `{"accounts":[21]}`},
+		query.Transfer.With(query.ByID{ID: id}).Message(wire.Header{}, true),
+		query.Statement.With(query.StatementArgs{Account: 21}).Message(wire.Header{}, true),
+		query.Events.With(query.EventsArgs{Cursor: "0", Limit: 100}).Message(wire.Header{}, false),
+		query.Related.With(query.RelatedArgs{Query: `{"accounts":[21]}`}).Message(wire.Header{}, true),
 		&wire.StatusRequest{IDs: []ledger.TransferID{agedPayment(100).ID(), id}},
 		&wire.CancelRequest{IDs: []ledger.TransferID{id}},
 	} {
@@ -285,7 +285,9 @@ func TestCopyOfALaggingPeerBringsNoTextBack(t *testing.T) {
 	s := newAgedSite(t, agedOptions{servers: 3})
 	n := s.leader(1)
 	lagging := n.id%3 + 1
-	s.drop = func(_, to shard.ServerID, m wire.Message) bool { return to == lagging && !repair.IsMessage(m) }
+	s.drop = func(_, to shard.ServerID, m wire.Message) bool {
+		return to == lagging && wire.TypeOf(m) != wire.TypeRepair
+	}
 	s.erase(20)
 	s.tick(2)
 	s.damageRow(n.id, s.rowOf(20))

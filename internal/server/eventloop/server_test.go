@@ -238,7 +238,8 @@ func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
 	require.NotNil(t, got)
 	require.Equal(t, uint64(9), got.Request)
 	require.Equal(t, wire.StatusNotReady, got.Status)
-	require.Equal(t, "server 1 waits to hear from server 2, 3 of C1", got.Text)
+	require.Equal(t, "server 1 is waiting for servers 2 and 3 of C1", got.Text)
+	require.Equal(t, wire.CodeWaiting, got.Code)
 }
 
 func TestIdleLogGetsOneMark(t *testing.T) {

@@ -129,7 +129,7 @@ func (n *node) statusText() string {
 	case n.serves():
 		return n.group().Note()
 	}
-	return n.server.Waiting().String()
+	return n.server.Waiting().Text
 }
 
 func (s *site) wantStatusText(id shard.ServerID, want string) {

@@ -36,7 +36,7 @@ func (s *Server) stallOn(failure any, dirty bool) bool {
 	s.repairs.stall = &stall{damage: damage, dirty: dirty}
 	s.out = replica.Output{}
 	if s.replica != nil {
-		s.out = s.replica.Abandon(s.Waiting().Encode())
+		s.out = s.replica.Abandon(s.Waiting().Text)
 	}
 	s.replica = nil
 	s.bootstrapper = nil

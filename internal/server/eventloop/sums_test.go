@@ -40,7 +40,7 @@ func (s *agedSite) turnover() (debits int64, pages int) {
 	q := serverapi.ReportQuery{End: summedBlocks * summedRows}
 	q.Span = ledger.Span{To: math.MaxUint16, KnownNs: leader.state().FinalBeforeNs() - 1}
 	for ; pages == 0 || q.Row != 0; pages++ {
-		request := &wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))}
+		request := query.TrialBalance.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false)
 		s.until("the page is read", func() bool { return s.ask(leader, request).Status == wire.StatusOK })
 		page, err := view.Decode[serverapi.TrialPage](s.reply.Body)
 		require.NoError(s.t, err)

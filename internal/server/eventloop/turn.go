@@ -8,7 +8,6 @@ import (
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/repair"
 	"raftbank/internal/server/replica"
-	"raftbank/internal/server/restorepoint"
 )
 
 const (
@@ -36,15 +35,17 @@ func (s *Server) Take(inputs []Input) {
 
 func (s *Server) take(in *Input) {
 	defer s.stallOnPanic()
+	rows, isRepair := in.Message.(*wire.Repair) // the transport accepts these two only from peers
+	point, isRestorePoint := in.Message.(*wire.RestorePoint)
 	switch {
-	case in.Peer != 0 && repair.IsMessage(in.Message):
+	case isRepair:
 		// Do not repair while the alarm is raised: after a loss of entries, the servers may have
 		// different rows at the same position.
 		if s.replica == nil || s.replica.Group.Alarm() == "" {
-			s.repairs.exchange.Step(in.Peer, in.Message)
+			s.repairs.exchange.Step(in.Peer, rows)
 		}
-	case in.Peer != 0 && restorepoint.IsMessage(in.Message):
-		s.restore.Step(in.Peer, in.Message)
+	case isRestorePoint:
+		s.restore.Step(in.Peer, point)
 	case in.Peer != 0 && s.restore.Pending() && !isProbeOfEmptyServer(in.Message): // see restored.go
 	case in.Peer == 0 && repair.IsRequest(in.Message):
 		s.repairs.exchange.Serve(in.Conn, in.Message)

@@ -81,13 +81,12 @@ func (g *Group) DiskNearlyFull() bool { return g.disks.own != "" }
 
 // broadcastDiskWarning sends this server's warning, if it has one, and expires those of its peers.
 // It runs every checkpointEveryTicks. Warnings are never withdrawn: they expire when they are no
-// longer repeated. Like the alarm, a warning is an unsolicited reply, so it needs no message type
-// of its own.
+// longer repeated.
 func (g *Group) broadcastDiskWarning() {
 	if g.disks.own != "" {
 		for _, s := range g.members.others() {
 			if g.inCluster(s) || g.inParent(s) { // the parent does not split onto a full disk
-				g.out.Send(s, wire.DiskWarning(g.disks.own, g.disks.hasReserve))
+				g.out.Send(s, &wire.DiskWarning{Text: g.disks.own, HasReserve: g.disks.hasReserve})
 			}
 		}
 	}
@@ -99,12 +98,12 @@ func (g *Group) broadcastDiskWarning() {
 }
 
 // stepDisk records a peer's warning that its disk is nearly full.
-func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
+func (g *Group) stepDisk(from shard.ServerID, m *wire.DiskWarning) {
 	if !g.inCluster(from) && !g.planned(from) {
 		g.Counters["bad_messages"]++
 		return
 	}
-	g.disks.warnings[from] = diskWarning{text: m.Text, hasReserve: m.HasDiskReserve(), at: g.now}
+	g.disks.warnings[from] = diskWarning{text: m.Text, hasReserve: m.HasReserve, at: g.now}
 }
 
 // OutOfSpace returns the reason to refuse new transfers if the leader needs a server with a nearly

@@ -220,16 +220,10 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 		if m.Shard == g.shardOf(from) && ServerOf(m.From) == from {
 			g.fetcher.stepPart(m)
 		}
-	case *wire.Reply:
-		// Request number 0 marks an unsolicited reply, which carries a disk warning or an alarm.
-		switch {
-		case m.Request != 0:
-			return false
-		case m.Status == wire.StatusBusy:
-			g.stepDisk(from, m)
-		default:
-			g.stepAlarm(from, m)
-		}
+	case *wire.DiskWarning:
+		g.stepDisk(from, m)
+	case *wire.Alarm:
+		g.stepAlarm(from, m)
 	default:
 		return false
 	}

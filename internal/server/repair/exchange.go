@@ -133,9 +133,9 @@ func (x *Exchange) overlapping(rows store.RowRange) *fetch {
 	return x.fetches[i]
 }
 
-// Step processes a message for which IsMessage is true. The transport has authenticated the sender.
-func (x *Exchange) Step(from shard.ServerID, envelope wire.Message) {
-	m, ok := decode(envelope.(*wire.Reply).Body)
+// Step processes a peer's message. The transport has authenticated the sender.
+func (x *Exchange) Step(from shard.ServerID, envelope *wire.Repair) {
+	m, ok := decode(envelope.Body)
 	if !ok || x.history == nil || !slices.Contains(x.o.Peers, from) {
 		return
 	}

@@ -65,7 +65,7 @@ func TestRowsTravelOnlyWithinOneLog(t *testing.T) {
 		} {
 			x, h := newExchange(block(1))
 			m := message{kind: kind, shard: c.shard, founders: []uint64{c.founder}, wanted: block(1), copy: store.Copy{Rows: []byte{1}}}
-			reply := m.encode().(*wire.Reply)
+			reply := m.encode()
 			reply.Body[len(reply.Body)-5] ^= c.flip
 			x.Step(c.from, reply)
 			require.Equal(t, c.want, h.calls, "kind %d, %+v", kind, c)
@@ -153,7 +153,7 @@ func TestDamagedRangesTakeTurns(t *testing.T) {
 	// Every range has been requested twice, in order.
 	var got []store.RowRange
 	for _, send := range x.out.Sends {
-		m, _ := decode(send.Message.(*wire.Reply).Body)
+		m, _ := decode(send.Message.(*wire.Repair).Body)
 		if send.Server == 2 {
 			got = append(got, m.wanted)
 		}
@@ -175,13 +175,13 @@ func TestLostRowsDoNotHideTheRestOfALongRange(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	body := answerWith([]byte{1}).encode().(*wire.Reply).Body
+	body := answerWith([]byte{1}).encode().Body
 	f.Add(body[:len(body)-4])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		b = binary.LittleEndian.AppendUint32(slices.Clone(b), wire.PartChecksum(b))
 		m, ok := decode(b)
 		if ok {
-			require.Equal(t, b, m.encode().(*wire.Reply).Body)
+			require.Equal(t, b, m.encode().Body)
 		}
 	})
 }

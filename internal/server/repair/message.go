@@ -24,16 +24,10 @@ type message struct {
 	copy     store.Copy // of an answer; it has no rows if the sender has none of the wanted ones
 }
 
-// IsMessage reports whether a peer's message is for Exchange.Step.
-func IsMessage(m wire.Message) bool {
-	reply, ok := m.(*wire.Reply)
-	return ok && reply.Request == wire.RequestRepair
-}
-
 // encode writes these fields in little-endian order, with sizes in bytes: kind (1), shard (4),
 // number of founders (4), founders (8 each), wanted.First, wanted.End, Copy.First and Copy.Applied
 // (8 each), the rows, and a CRC32C of all this (4).
-func (m *message) encode() wire.Message {
+func (m *message) encode() *wire.Repair {
 	le := binary.LittleEndian
 	b := le.AppendUint32([]byte{m.kind}, uint32(m.shard))
 	b = le.AppendUint32(b, uint32(len(m.founders)))
@@ -44,7 +38,7 @@ func (m *message) encode() wire.Message {
 		b = le.AppendUint64(b, n)
 	}
 	b = append(b, m.copy.Rows...)
-	return &wire.Reply{Request: wire.RequestRepair, Status: wire.StatusOK, Body: le.AppendUint32(b, wire.PartChecksum(b))}
+	return &wire.Repair{Body: le.AppendUint32(b, wire.PartChecksum(b))}
 }
 
 // decode reads the body that encode wrote. ok is false for anything else.

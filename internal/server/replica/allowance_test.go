@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // One token keeps long reads of every kind queued on many connections. A second token pays 40,000
@@ -94,8 +95,7 @@ func TestSizeOfEventPages(t *testing.T) {
 func (b *bank) pageSizes(next uint64, limit uint32) (sizes []int) {
 	b.t.Helper()
 	for more := true; more; {
-		m := eventPage(fmt.Sprint(next))
-		m.Limit = limit
+		m := query.Events.With(query.EventsArgs{Cursor: fmt.Sprint(next), Limit: limit}).Message(wire.Header{}, true)
 		page, err := view.Decode[serverapi.Events](b.ask(b.leader(1), m).Body)
 		require.NoError(b.t, err)
 		require.Equal(b.t, next, page.Entries[0].Row)

@@ -87,12 +87,18 @@ func (a *answers) ok(c call) *wire.Reply {
 
 // status answers all items of a request that have no result yet. The first status wins, except that
 // LOST overrides any other: a definite refusal must not hide that an item may still commit.
-func (a *answers) status(c call, s wire.Status, text string) {
+func (a *answers) status(c call, s wire.Status, text string) { a.refuse(c, s, wire.CodeNone, text) }
+
+// notReady is status for a notice.
+func (a *answers) notReady(c call, n wire.Notice) { a.refuse(c, wire.StatusNotReady, n.Code, n.Text) }
+
+// refuse is status with a code.
+func (a *answers) refuse(c call, s wire.Status, code wire.Code, text string) {
 	if c == (call{}) {
 		return
 	}
 	if ans := a.get(c); ans.refusal == nil || s == wire.StatusLost {
-		ans.refusal = &wire.Reply{Request: c.request, Status: s, Text: text}
+		ans.refusal = &wire.Reply{Request: c.request, Status: s, Code: code, Text: text}
 	}
 }
 
@@ -106,14 +112,14 @@ func (a *answers) result(c call, item uint32, res *ledger.Result) {
 // only with retries and deferrals.
 func (a *answers) replyWithCommitTime(c call, commitNs int64) *wire.Reply {
 	ans := a.get(c)
-	if r := ans.reply; r != nil && r.CommitNs() == commitNs {
+	if r := ans.reply; r != nil && r.CommitNs == commitNs {
 		return r
-	} else if r != nil && (r.CommitNs() != 0 || len(r.Committed) > 0 || slices.ContainsFunc(r.Results, takesCommitTime)) {
+	} else if r != nil && (r.CommitNs != 0 || len(r.Committed) > 0 || slices.ContainsFunc(r.Results, takesCommitTime)) {
 		r.Committed = mergeRuns(r.Committed)
 		ans.earlier, ans.reply = append(ans.earlier, r), nil
 	}
 	r := a.ok(c)
-	r.SetCommitNs(commitNs)
+	r.CommitNs = commitNs
 	return r
 }
 

@@ -76,7 +76,7 @@ func TestDatedPageWaitsForItsMoment(t *testing.T) {
 	vote := b.prepare(2, rec)
 	atNs := max(b.replicas[b.leader(1)].state.BookNs(), b.replicas[b.leader(2)].state.BookNs())
 	span := ledger.Span{To: math.MaxUint16 - 1, KnownNs: atNs}
-	args := query.DatedArgs{Query: query.Encode(serverapi.ReportQuery{Span: span}), Account: 3, At: query.At(atNs)}
+	args := query.DatedArgs{Query: query.Encode(serverapi.ReportQuery{Span: span}), Account: 3, AtNs: atNs}
 
 	// The page waits while the transfer is prepared.
 	n := b.call(b.leader(1), query.Dated.With(args).Message(wire.Header{}, true))
@@ -113,6 +113,6 @@ func TestRetriedBatchGetsEachCommitTime(t *testing.T) {
 		o, _ := b.replicas[b.leader(1)].state.Lookup(records[i].ID())
 		require.Len(t, reply.Committed, 1, "reply %d", i)
 		require.Equal(t, wire.Run{First: uint32(i), Count: 1}, reply.Committed[0], "reply %d", i)
-		require.Equal(t, o.DateNs, reply.CommitNs(), "reply %d", i)
+		require.Equal(t, o.DateNs, reply.CommitNs, "reply %d", i)
 	}
 }

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"fmt"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/support/quota"
@@ -26,7 +28,7 @@ func (r *Replica) mayCancel(c call, ids []ledger.TransferID) bool {
 		*p = cancelPace{began: r.Group.Now(), ids: quota.New(maxCancels)}
 	}
 	if unknown > 0 && !p.ids.Take(r.queries.holder(c.conn), unknown) {
-		r.refuse(c, cancelsQuota, wire.CancelQuotaReached(r.options.Shard))
+		r.refuse(c, cancelsQuota, fmt.Sprintf("rate limit reached: %s cancels at most %d unknown ids per second", r.options.Shard, wire.CancelQuota))
 		return false
 	}
 	if why := r.waitsForGreetings(); why != "" {

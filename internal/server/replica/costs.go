@@ -87,7 +87,7 @@ func (r *Replica) costOf(m wire.Message) cost {
 	if m, ok := m.(*wire.InquireRequest); ok && m.Poison {
 		return cost{work: baseWork + poisonedWork*len(m.Items), class: poisonQuery}
 	}
-	if m, ok := m.(*wire.StatusRequest); ok && m.IsLookup() {
+	if m, ok := m.(*wire.StatusRequest); ok && m.Lookup {
 		return cost{work: baseWork + len(m.IDs)/unknownIDsWork, class: idQuery}
 	}
 	var c cost

@@ -45,11 +45,11 @@ func (w workload) rates(r *Replica, m wire.Message, tokens int) []float64 {
 }
 
 func eventPage(cursor string) *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: query.Events.Number, Strong: true, Cursor: cursor, Limit: 1000}
+	return query.Events.With(query.EventsArgs{Cursor: cursor, Limit: 1000}).Message(wire.Header{}, true)
 }
 
 func rowPage(cursor string) *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: query.Rows.Number, Cursor: cursor, Limit: view.MaxRawRows}
+	return query.Rows.With(query.RowsArgs{Cursor: cursor, Limit: view.MaxRawRows}).Message(wire.Header{}, false)
 }
 
 // Readers of events and backups must read rows faster than payments add them, on a machine of any
@@ -98,13 +98,13 @@ func TestRatesOfReads(t *testing.T) {
 	}{
 		{"events", eventPage("0"), 45},
 		{"backup", rowPage("0"), 25},
-		{"statement", &wire.QueryRequest{Kind: query.Statement.Number, Limit: 50}, 450},
+		{"statement", query.Statement.With(query.StatementArgs{Limit: 50}).Message(wire.Header{}, false), 450},
 		{"period", &wire.QueryRequest{Kind: query.Period.Number}, 90},
 		{"accounts", &wire.QueryRequest{Kind: query.Accounts.Number}, 90},
 		{"holds", &wire.QueryRequest{Kind: query.Holds.Number}, 90},
 		{"balances", &wire.BalanceRequest{Accounts: make([]shard.Account, 1000)}, 45},
-		{"search", &wire.QueryRequest{Kind: query.Search.Number, Limit: 50}, 800},
-		{"account search", &wire.QueryRequest{Kind: query.AccountSearch.Number, Limit: 100}, 150},
+		{"search", query.Search.With(query.SearchArgs{Limit: 50}).Message(wire.Header{}, false), 800},
+		{"account search", query.AccountSearch.With(query.AccountSearchArgs{Limit: 100}).Message(wire.Header{}, false), 150},
 		{"report", &wire.QueryRequest{Kind: query.TrialBalance.Number}, 900},
 		{"ids", fullLookup(), 700},
 		{"names", fullNameLookup(), 150},
@@ -134,7 +134,7 @@ func TestStatementsAreChargedByTheirLines(t *testing.T) {
 		b.makeBusy()
 		var requests []uint64
 		for range 30 {
-			requests = append(requests, b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: account}))
+			requests = append(requests, b.call(b.leader(1), query.Statement.With(query.StatementArgs{Account: account}).Message(wire.Header{}, false)))
 		}
 		b.settle()
 		got, _ := b.answered(requests)

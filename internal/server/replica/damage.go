@@ -62,7 +62,7 @@ func (r *Replica) delayFor(c call, damaged prereads) {
 	*ans = answer{call: c}
 	r.busy(c, r.options.Damage.Delays(damaged[0].failure))
 	for _, p := range damaged {
-		ans.refusal.AddDamaged(p.item)
+		ans.refusal.Damaged = append(ans.refusal.Damaged, p.item)
 	}
 }
 

@@ -78,7 +78,7 @@ func (r *Replica) dropDeferral(d *deferral, silent shard.ID) {
 	invariant.Sometimes("replica: gave up a deferred transfer")
 	r.answers.result(d.waiter.call, d.waiter.item, &ledger.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut, Account: d.account})
 	if silent != 0 {
-		r.answers.ok(d.waiter.call).SetAwaited(silent)
+		r.answers.ok(d.waiter.call).Awaited = silent
 	}
 }
 

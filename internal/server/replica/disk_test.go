@@ -145,10 +145,6 @@ func TestCapturesNeedAMajorityWithHalfOfItsReserve(t *testing.T) {
 
 	b.setFreeSpace(halfOfReserve, other)
 	require.Equal(t, wire.StatusOK, capture(3), "one has recovered")
-
-	// The warning of an old server does not say how much is left.
-	b.replicas[lead].StepPeer(other, &wire.Reply{Status: wire.StatusBusy, Text: "free some space"})
-	require.Equal(t, wire.StatusBusy, capture(4), "the majority needs an old server")
 }
 
 // dropped is the result of an item that is not in the log, beside others that are.

@@ -40,7 +40,7 @@ func TestPageWaitsForNoScan(t *testing.T) {
 	// Other jobs start, and never end.
 	r.Background(func(*ledger.Archive) {}, func() {})
 	for i := range shard.Account(maxQueuedScans / 2) { // all of the caller's quota
-		b.call(b.leader(1), &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{1 + i}, Text: "0"})
+		b.call(b.leader(1), query.PastAccounts.With(query.PastAccountsArgs{Accounts: []shard.Account{1 + i}}).Message(wire.Header{}, false))
 		b.settle()
 	}
 	for r.NextWorker() != nil {

@@ -20,5 +20,5 @@ func (r *Replica) loadFoundingTimes() {
 // Otherwise no client could connect if the first row were damaged on every replica.
 func isFoundingQuery(m wire.Message) bool {
 	q, ok := m.(*wire.QueryRequest)
-	return ok && !q.Strong && q.Kind == query.Finality.Number && query.Finality.Args(q).At == query.At(0)
+	return ok && !q.Strong && q.Kind == query.Finality.Number && query.Finality.Args(q).AtNs == 0
 }

@@ -33,7 +33,7 @@ func TestStrongReadsLowerTheHoldOfAnAcknowledgedCapture(t *testing.T) {
 
 	// A query for the hold includes the next capture.
 	b.acknowledge(forcedCaptureOfHold(4, false))
-	hold := b.ask(b.leader(1), &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, ID: id(1)}).Body
+	hold := b.ask(b.leader(1), query.Holds.With(query.HoldsArgs{ID: id(1)}).Message(wire.Header{}, true)).Body
 	require.Contains(t, string(hold), `"captured":"4"`)
 
 	// The last capture releases the rest.

@@ -35,7 +35,7 @@ func (r *Replica) refusedAsStale(op ledger.Operation, w *waiter) bool {
 		invariant.Sometimes("replica: a lookup made a ticket stale")
 	}
 	r.Group.Counters["stale_tickets"]++
-	r.answers.result(w.call, w.item, wire.StaleResult())
+	r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultStale})
 	return true
 }
 

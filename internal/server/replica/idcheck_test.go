@@ -29,13 +29,13 @@ func withTicket(t wire.Ticket, x transfer) *wire.TransferRequest {
 }
 
 func lookupOf(ids ...ledger.TransferID) *wire.StatusRequest {
-	return wire.NewLookup(wire.Header{}, ids)
+	return &wire.StatusRequest{IDs: ids, Lookup: true}
 }
 
 func wantStale(t *testing.T, r *wire.Reply) {
 	t.Helper()
 	require.Len(t, r.Results, 1, resultText(r))
-	require.True(t, r.Results[0].IsStale(), resultText(r))
+	require.True(t, r.Results[0].Code == ledger.ResultStale, resultText(r))
 }
 
 // numberedIDs returns count ids that no other helper makes.
@@ -96,7 +96,7 @@ func TestTicketThatTheLeaderHasNotIssuedIsStale(t *testing.T) {
 func TestReadOnlyLookupLeavesNoMark(t *testing.T) {
 	b := newBank(t).boot()
 	ticket := b.ticketOfC1()
-	m := wire.NewLookup(wire.Header{Request: 1000, Shard: 1, Placement: b.version}, []ledger.TransferID{id(1)})
+	m := &wire.StatusRequest{Header: wire.Header{Request: 1000, Shard: 1, Placement: b.version}, IDs: []ledger.TransferID{id(1)}, Lookup: true}
 	m.ReadOnly = true
 	b.replicas[b.leader(1)].StepClient(1, m)
 	b.settle()

@@ -139,8 +139,8 @@ func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
 	r.reads.add(c, func() {
 		switch {
 		case !r.initialized(c): // the format level is not known before GENESIS
-		case m.IsLookup() && !m.ReadOnly:
-			r.markLookup(c, m.IDs[1:], read)
+		case m.Lookup && !m.ReadOnly:
+			r.markLookup(c, m.IDs, read)
 		default:
 			read()
 		}
@@ -149,14 +149,12 @@ func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
 
 // answerStatuses answers a StatusRequest. maybe is the result of Screen at its read index.
 func (r *Replica) answerStatuses(c call, m *wire.StatusRequest, maybe []bool) {
-	r.answers.ok(c).SetLevel(r.state.Marks().Level)
-	if r.Group.Distant() {
-		r.answers.ok(c).SetDistant()
-	}
-	lookup := m.IsLookup()
+	reply := r.answers.ok(c)
+	reply.Level = r.state.Marks().Level
+	reply.Distant = r.Group.Distant()
 	for i, id := range m.IDs {
-		if maybe[i] || !lookup {
-			r.answerStatus(c, uint32(i), id, lookup)
+		if maybe[i] || !m.Lookup {
+			r.answerStatus(c, uint32(i), id, m.Lookup)
 		}
 	}
 }

@@ -93,12 +93,13 @@ func TestLostDataAlarmOutlivesItsLeader(t *testing.T) {
 		r := b.ask(s, transferOf(transfer{id: 2, from: 1, to: 2, amount: 1}.record()))
 		require.Equal(t, wire.StatusNotReady, r.Status, "server %d serves", s)
 		require.Contains(t, r.Text, "lost data", "server %d serves", s)
+		require.Equal(t, wire.CodeLostData, r.Code)
 	}
 	require.Zero(t, b.leader(1))
 	wantResult(t, b.transfer(transfer{id: 3, from: 1001, to: 1002, amount: 1}.record()), "committed")
 
 	// Another shard's server cannot stop this one.
-	b.replicas[b.leader(2)].StepPeer(lead, &wire.Reply{Status: wire.StatusNotReady, Text: "lost data: not yours"})
+	b.replicas[b.leader(2)].StepPeer(lead, &wire.Alarm{Text: "lost data: not yours"})
 	wantResult(t, b.transfer(transfer{id: 4, from: 1001, to: 1002, amount: 1}.record()), "committed")
 
 	// The alarm is saved on disk, so it survives a restart.

@@ -14,11 +14,11 @@ import (
 func TestScansAreSharedAmongCallers(t *testing.T) {
 	b := newBank(t).boot()
 	a := newAsker(b, b.leader(1))
-	scan := &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{1}, Text: "0"}
+	var scan *wire.QueryRequest
 
 	// Connection 1 asks for 80 scans. Connections 2 and 3 ask for one each.
 	for i := range 4 {
-		scan.Accounts[0] = shard.Account(1 + i)
+		scan = query.PastAccounts.With(query.PastAccountsArgs{Accounts: []shard.Account{shard.Account(1 + i)}}).Message(wire.Header{}, false)
 		a.ask(1, 20, scan)
 		a.turn()
 	}
@@ -56,7 +56,7 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 func TestScanDoesNotCrossASplit(t *testing.T) {
 	b := newBank(t).boot()
 	leader := b.leader(1)
-	n := b.call(leader, &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{600}, Text: "0"})
+	n := b.call(leader, query.PastAccounts.With(query.PastAccountsArgs{Accounts: []shard.Account{600}}).Message(wire.Header{}, false))
 	b.tick(1)
 	b.split(1)
 	job := b.replicas[leader].NextWorker()

@@ -20,7 +20,7 @@ func fullLookup() *wire.StatusRequest {
 	for i := range ids {
 		ids[i] = ledger.TransferID{7, byte(i >> 8), byte(i)}
 	}
-	return wire.NewLookup(wire.Header{}, ids)
+	return &wire.StatusRequest{IDs: ids, Lookup: true}
 }
 
 func TestLookupLeavesUnknownIDsOut(t *testing.T) {
@@ -31,7 +31,7 @@ func TestLookupLeavesUnknownIDsOut(t *testing.T) {
 
 	// Only the payment and the tombstone have results.
 	ids := []ledger.TransferID{id(9), id(1), id(8), id(2)}
-	reply := b.ask(lead, wire.NewLookup(wire.Header{}, ids))
+	reply := b.ask(lead, &wire.StatusRequest{IDs: ids, Lookup: true})
 	found := maps.Collect(reply.LookedUp(len(ids)))
 	require.Len(t, reply.Results, 2)
 	require.NotNil(t, found[1])
@@ -64,7 +64,7 @@ func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 	}
 
 	// Of the expensive queries, a tick answers at most three, and some are refused.
-	b, plain := askOften(&wire.StatusRequest{IDs: fullLookup().IDs[1:]})
+	b, plain := askOften(&wire.StatusRequest{IDs: fullLookup().IDs})
 	ok, busy := b.answered(plain)
 	require.LessOrEqual(t, ok, 3)
 	require.NotZero(t, busy)
@@ -144,11 +144,11 @@ func (b *bank) answered(requests []uint64) (ok, busy int) {
 
 // fullNameLookup returns a lookup of 1,000 names.
 func fullNameLookup() *wire.QueryRequest {
-	m := &wire.QueryRequest{Kind: query.Accounts.Number, Strong: true, Account: wire.AccountOptions{Identity: true}.Encode()}
+	args := query.AccountsArgs{Options: query.AccountOptions{Identity: true}}
 	for i := range 1000 {
-		m.Names = append(m.Names, "customer-"+strconv.Itoa(i))
+		args.Names = append(args.Names, "customer-"+strconv.Itoa(i))
 	}
-	return m
+	return query.Accounts.With(args).Message(wire.Header{}, true)
 }
 
 func TestNameLookupsGrowWithPayments(t *testing.T) {

@@ -125,7 +125,7 @@ func TestManyShardsWaitForTheLevel(t *testing.T) {
 	// Only C1 is upgraded.
 	b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelFacts)}})
 	for s, want := range map[shard.ID]uint32{1: ledger.LevelFacts, 2: ledger.LevelFirst} {
-		require.Equal(t, want, b.ask(b.leader(s), &wire.StatusRequest{IDs: []ledger.TransferID{id(1)}}).Level(), "the level of %s", s)
+		require.Equal(t, want, b.ask(b.leader(s), &wire.StatusRequest{IDs: []ledger.TransferID{id(1)}}).Level, "the level of %s", s)
 	}
 
 	// C2 refuses each transfer, but C1 prepares it.

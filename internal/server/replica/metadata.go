@@ -15,7 +15,7 @@ func (r *Replica) answerWithMetadata(c call, m *wire.BalanceRequest, read accoun
 	}
 	answer := r.view().WithMetadata(account.Account, func(text string) any {
 		complete := read
-		complete.body = wire.AppendMetadata(read.body, text)
+		complete.metadata = text
 		return complete
 	})
 	if scan, ok := answer.(*view.Scan); ok {

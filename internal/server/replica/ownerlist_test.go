@@ -64,7 +64,7 @@ func (b *ownerBank) listed(n uint64) []serverapi.Account {
 
 // firstPage has the options with which clients list accounts.
 func firstPage(limit uint32) query.AccountList {
-	return query.AccountList{Options: wire.AccountOptions{Metadata: true}, Limit: limit}
+	return query.AccountList{Options: query.AccountOptions{Metadata: true}, Limit: limit}
 }
 
 func TestOwnerListIncludesAnAcknowledgedPayment(t *testing.T) {
@@ -157,7 +157,7 @@ func TestOtherQueriesForAccountsDoNotWait(t *testing.T) {
 
 	nextPage := firstPage(0)
 	nextPage.Cursor = b.owner
-	identity := query.AccountList{Options: wire.AccountOptions{Identity: true}}
+	identity := query.AccountList{Options: query.AccountOptions{Identity: true}}
 	for name, a := range map[string]query.AccountsArgs{
 		"another owner":            {Prefix: b.neighbour + ":", AccountList: firstPage(0)},
 		"an earlier page":          {Prefix: b.owner + ":", AccountList: firstPage(1)},

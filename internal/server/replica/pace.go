@@ -58,5 +58,5 @@ func (q *queue) releaseFinishes() {
 // treats prepared and committed payments alike, and a write usually follows it.
 func isLookup(m wire.Message) bool {
 	status, ok := m.(*wire.StatusRequest)
-	return ok && status.IsLookup()
+	return ok && status.Lookup
 }

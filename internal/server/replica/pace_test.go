@@ -27,7 +27,7 @@ func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
 		entries uint64 // how many the leader proposes
 		balance string // of account 3 afterwards
 	}{
-		"lookup": {send(wire.NewLookup(wire.Header{}, []ledger.TransferID{id(9)})), 0, "10 in 4"},
+		"lookup": {send(&wire.StatusRequest{IDs: []ledger.TransferID{id(9)}, Lookup: true}), 0, "10 in 4"},
 		"write":  {send(transferOf(transfer{id: 2, from: 3, to: 4, amount: 14}.record())), 1, "0"},
 		"query":  {send(&wire.BalanceRequest{Accounts: []shard.Account{3}}), 1, "14"},
 		"audit":  {send(&wire.AuditRequest{Step: wire.AuditConfirm, Number: 1}), 1, "14"},
@@ -138,7 +138,7 @@ func TestProposalRefusedDuringAHandoverFreesItsMemory(t *testing.T) {
 func TestStrongQueryReleasesAFinishThatArrivesInTheSameTurn(t *testing.T) {
 	b := newBank(t).boot()
 	finish := b.decided()
-	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Accounts.Number, Strong: true, Accounts: []shard.Account{3}})
+	n := b.call(b.leader(1), query.Accounts.With(query.AccountsArgs{Accounts: []shard.Account{3}}).Message(wire.Header{}, true))
 	b.call(b.leader(1), finish)
 	b.settle()
 	page := decodeBody[serverapi.Accounts](t, b.onlyReply(n))

@@ -204,7 +204,7 @@ func (r *Replica) checkMissingSplit(c call, t *txn.Table, then func()) {
 		return
 	}
 	r.Group.RaiseAlarm(fmt.Sprintf("%s was split from %s, but that split is missing from the log of %s", s.Child, s.Parent, s.Parent))
-	r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
+	r.answers.notReady(c, r.Group.Notice())
 }
 
 // proposeStep proposes a step of a split in an entry of its own. Once the entry is applied, the

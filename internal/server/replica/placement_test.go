@@ -77,7 +77,7 @@ func requestsOfEveryKind() []wire.Message {
 		&wire.ChangeRequest{Changes: []ledger.Change{ledger.RefuseID(id(6), ledger.ReasonNoAccount)}},
 		&wire.StatusRequest{IDs: []ledger.TransferID{id(1)}},
 		&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{600}},
-		&wire.QueryRequest{Strong: true, Kind: query.Statement.Number, Account: 600},
+		query.Statement.With(query.StatementArgs{Account: 600}).Message(wire.Header{}, true),
 		&wire.AuditRequest{Step: wire.AuditConfirm, Number: 1},
 	}
 }

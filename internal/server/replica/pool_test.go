@@ -156,7 +156,7 @@ func TestShortPageDoesNotWaitForLongOnes(t *testing.T) {
 	b := newBank(t).boot()
 	r := b.replicas[b.leader(1)]
 	ask := func(conn uint64, lines uint32) {
-		r.StepClient(conn, &wire.QueryRequest{Header: wire.Header{Request: 1, Shard: 1, Placement: 1}, Kind: query.Statement.Number, Account: 1, Limit: lines})
+		r.StepClient(conn, query.Statement.With(query.StatementArgs{Account: 1, Limit: lines}).Message(wire.Header{Request: 1, Shard: 1, Placement: 1}, false))
 		r.Turn(0)
 		r.Persisted()
 	}

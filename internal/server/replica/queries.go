@@ -6,6 +6,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 	"raftbank/internal/support/invariant"
 	"raftbank/internal/support/quota"
 )
@@ -126,6 +127,12 @@ func (r *Replica) tickQueries() {
 // queued.
 func (r *Replica) enqueue(conn uint64, m wire.Message) {
 	c := call{conn: conn, request: wire.HeaderOf(m).Request}
+	if m, ok := m.(*wire.QueryRequest); ok {
+		if err := query.Parse(m); err != nil {
+			r.answers.status(c, wire.StatusBadRequest, err.Error())
+			return
+		}
+	}
 	bound := wire.MaxQueryItems
 	if wire.TypeOf(m) == wire.TypeCancel {
 		bound = wire.MaxCancels
@@ -177,7 +184,11 @@ func (r *Replica) awaitReadIndex(q *queuedQuery) {
 func (r *Replica) refuse(c call, quota, why string) {
 	r.throttled(c.conn, quota)
 	invariant.Sometimes("replica: refused one question too many")
-	r.busy(c, why)
+	code := wire.CodeNone
+	if quota == cancelsQuota {
+		code = wire.CodeCancelQuota
+	}
+	r.busyWith(c, code, why)
 	r.out.Pause = append(r.out.Pause, c.conn)
 }
 

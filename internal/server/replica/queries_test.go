@@ -119,9 +119,9 @@ func TestCheapQueriesAreSpreadOverTurns(t *testing.T) {
 	const each = 3000
 	kinds := []wire.Message{
 		&wire.BalanceRequest{Accounts: []shard.Account{1}},
-		&wire.QueryRequest{Kind: query.Transfer.Number, ID: id(1)},
+		query.Transfer.With(query.ByID{ID: id(1)}).Message(wire.Header{}, false),
 		&wire.AdminRequest{Kind: wire.AdminExplain, Body: []byte(`{"id":"00000000000000000000000001"}`)},
-		&wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1},
+		query.Statement.With(query.StatementArgs{Account: 1, Limit: 1}).Message(wire.Header{}, false),
 	}
 	for i, m := range kinds {
 		a.ask(uint64(i+1), each, m)
@@ -171,7 +171,9 @@ func TestCancelsOfUnknownIDsAreRateLimited(t *testing.T) {
 		m.Request = b.nextCall
 		b.replicas[lead].StepClient(conn, m)
 		b.settle()
-		return b.onlyReply(m.Request).Status
+		reply := b.onlyReply(m.Request)
+		require.Equal(t, reply.Status == wire.StatusBusy, reply.Code == wire.CodeCancelQuota, reply.Text)
+		return reply.Status
 	}
 
 	// Of 5,000 cancels in one tick, only some are accepted, and only those write rows.

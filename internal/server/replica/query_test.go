@@ -29,12 +29,12 @@ func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
 // pagesOf reads a whole statement in pages of n lines, rotating through the given servers.
 func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.ServerID) []serverapi.HistoryLine {
 	b.t.Helper()
-	m := &wire.QueryRequest{Kind: query.Statement.Number, Strong: strong, Account: a, Limit: n}
+	args := query.StatementArgs{Account: a, Limit: n}
 	var all []serverapi.HistoryLine
 	for i := 0; ; i++ {
-		h := queried[serverapi.History](b, servers[i%len(servers)], m)
+		h := queried[serverapi.History](b, servers[i%len(servers)], query.Statement.With(args).Message(wire.Header{}, strong))
 		all = append(all, h.Lines...)
-		m.Cursor = h.Next
+		args.Cursor = h.Next
 		if h.Next == "" {
 			return all
 		}
@@ -88,7 +88,7 @@ func TestStatementIsTheSameOnAllReplicas(t *testing.T) {
 	}
 
 	// A page also has the account's balance, and says where it was read.
-	h := queried[serverapi.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
+	h := queried[serverapi.History](b, 2, query.Statement.With(query.StatementArgs{Account: 3, Limit: 1}).Message(wire.Header{}, false))
 	applied, _ := b.replicas[2].state.Applied()
 	require.Equal(t, "7", h.Balance)
 	require.Equal(t, "9", h.PendingIn)
@@ -108,13 +108,13 @@ func TestStrongStatementSettles(t *testing.T) {
 	b.prepare(2, rec)
 
 	// A stale read shows the debit as reserved.
-	stale := queried[serverapi.History](b, b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: 3})
+	stale := queried[serverapi.History](b, b.leader(1), query.Statement.With(query.StatementArgs{Account: 3}).Message(wire.Header{}, false))
 	got := linesText(stale.Lines)
 	require.Equal(t, "reserved -4 1003 = 10/6, opening 10  = 10/10", got)
 	require.Equal(t, "4", stale.PendingOut)
 
 	// A strong read shows it as posted.
-	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
+	n := b.call(b.leader(1), query.Statement.With(query.StatementArgs{Account: 3}).Message(wire.Header{}, true))
 	b.tick(6)
 	var strong serverapi.History
 	require.NoError(t, json.Unmarshal(b.onlyReply(n).Body, &strong))
@@ -136,7 +136,7 @@ func TestTransferQueryShowsEachShardsState(t *testing.T) {
 	t4 := ledger.TransferOf(&plain)
 	t4.UserData, t4.Code = 1<<63, 7
 	rec := t4.Record()
-	ask := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID()}
+	ask := query.Transfer.With(query.ByID{ID: rec.ID()}).Message(wire.Header{}, false)
 
 	// The id is unknown at first.
 	got := queried[serverapi.ShardTransfer](b, 2, ask)
@@ -166,7 +166,7 @@ func TestTransferQueryShowsEachShardsState(t *testing.T) {
 	}
 
 	// A strong query is answered by the leader.
-	strong := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID(), Strong: true}
+	strong := query.Transfer.With(query.ByID{ID: rec.ID()}).Message(wire.Header{}, true)
 	got = queried[serverapi.ShardTransfer](b, b.leader(2), strong)
 	require.Equal(t, "committed", got.State)
 	require.True(t, got.Strong)
@@ -178,7 +178,7 @@ func TestInvalidQueriesAreRefused(t *testing.T) {
 	b.transfer(transfer{id: 1, from: 3, to: 4, amount: 2}.record())
 	lead := b.leader(1)
 	follower := lead%3 + 1
-	page := queried[serverapi.History](b, lead, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
+	page := queried[serverapi.History](b, lead, query.Statement.With(query.StatementArgs{Account: 3, Limit: 1}).Message(wire.Header{}, false))
 	for _, c := range []struct {
 		name   string
 		server shard.ServerID
@@ -186,10 +186,11 @@ func TestInvalidQueriesAreRefused(t *testing.T) {
 		want   wire.Status
 	}{
 		{"an unknown kind", lead, wire.QueryRequest{Kind: 9}, wire.StatusBadRequest},
-		{"another shard's account", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 1003}, wire.StatusBadRequest},
-		{"an invalid cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Cursor: "x"}, wire.StatusBadRequest},
-		{"another account's cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 4, Cursor: page.Next}, wire.StatusBadRequest},
-		{"a strong statement at a follower", follower, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Strong: true}, wire.StatusNotLeader},
+		{"an unknown argument", lead, wire.QueryRequest{Kind: query.Chart.Number, Args: []byte{0xff, 1, 0, 0, 0, 1}}, wire.StatusBadRequest},
+		{"another shard's account", lead, *query.Statement.With(query.StatementArgs{Account: 1003}).Message(wire.Header{}, false), wire.StatusBadRequest},
+		{"an invalid cursor", lead, *query.Statement.With(query.StatementArgs{Account: 3, Cursor: "x"}).Message(wire.Header{}, false), wire.StatusBadRequest},
+		{"another account's cursor", lead, *query.Statement.With(query.StatementArgs{Account: 4, Cursor: page.Next}).Message(wire.Header{}, false), wire.StatusBadRequest},
+		{"a strong statement at a follower", follower, *query.Statement.With(query.StatementArgs{Account: 3}).Message(wire.Header{}, true), wire.StatusNotLeader},
 		{"a strong transfer query at a follower", follower, wire.QueryRequest{Kind: query.Transfer.Number, Strong: true}, wire.StatusNotLeader},
 		{"another shard", lead, wire.QueryRequest{Header: wire.Header{Shard: 2}, Kind: query.Transfer.Number}, wire.StatusWrongShard},
 	} {
@@ -209,7 +210,7 @@ func TestStatementPageSizeIsLimited(t *testing.T) {
 	}
 	b.ask(b.leader(1), m)
 	b.tick(6) // followers learn of the commit from a later message
-	page := queried[serverapi.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1 << 30})
+	page := queried[serverapi.History](b, 2, query.Statement.With(query.StatementArgs{Account: 1, Limit: 1 << 30}).Message(wire.Header{}, false))
 	require.Len(t, page.Lines, view.MaxLines)
 	require.NotEmpty(t, page.Next)
 	all := b.pagesOf(1, true, 100, b.leader(1))

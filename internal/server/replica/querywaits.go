@@ -54,27 +54,29 @@ func awaitTotals(q *pendingQuery, _ query.TotalsArgs) {
 }
 
 func awaitTime(q *pendingQuery, a query.AtTime) {
-	awaitPastAccounts(q, query.PastAccountsArgs{At: a.At})
-}
-
-func awaitDated(q *pendingQuery, a query.DatedArgs) { awaitTime(q, query.AtTime{At: a.At}) }
-
-func awaitPastAccounts(q *pendingQuery, a query.PastAccountsArgs) {
-	atNs, err := a.At.Ns()
-	if err != nil || a.Cursor != "" {
+	if a.AtNs == 0 {
 		q.answer()
 		return
 	}
-	q.afterFinal(atNs, a.Accounts...)
+	q.afterFinal(a.AtNs)
+}
+
+func awaitDated(q *pendingQuery, a query.DatedArgs) { awaitTime(q, query.AtTime{AtNs: a.AtNs}) }
+
+func awaitPastAccounts(q *pendingQuery, a query.PastAccountsArgs) {
+	if a.Cursor != "" {
+		q.answer()
+		return
+	}
+	q.afterFinal(a.AtNs, a.Accounts...)
 }
 
 func awaitPeriod(q *pendingQuery, a query.PeriodArgs) {
-	_, toNs, err := a.Period.Ns()
-	if err != nil || a.Cursor != "" {
+	if a.Cursor != "" {
 		q.answer()
 		return
 	}
-	q.afterFinal(toNs-1, a.Account)
+	q.afterFinal(a.Period.LastNs(), a.Account)
 }
 
 // afterFinal answers once a time is final (see booktime.go). If it does not become final soon, the

@@ -143,7 +143,7 @@ func (r *Replica) serveReads() {
 // accountView is the result of a balance read: some accounts as of one applied index.
 type accountView struct {
 	balances []wire.Balance
-	body     []byte // see wire.AppendCap and wire.AppendMetadata
+	metadata string // of the only account, if it was requested
 	applied  uint64
 	first    map[shard.Account]int // position of each account's first mention; strong reads only
 	holds    ledger.LinkedHolds    // strong reads only
@@ -160,6 +160,10 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 		r.answers.status(c, wire.StatusBadRequest, "a company account has one balance per currency: query the account instead of a single balance")
 		return
 	}
+	if m.WithMetadata && (!m.Strong || len(m.Accounts) != 1) {
+		r.answers.status(c, wire.StatusBadRequest, "only a strong read of one account can include its metadata")
+		return
+	}
 	if !m.Strong {
 		r.answerView(c, r.viewOf(m.Accounts))
 		return
@@ -167,9 +171,9 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 	if !r.leading(c) || !r.canQueueRead(c) {
 		return
 	}
-	if m.WantsMetadata() {
+	if m.WithMetadata {
 		answer := func(r *Replica, c call, read accountView) { r.answerWithMetadata(c, m, read) }
-		r.reads.add(c, func() { r.readAccounts(c, m.Accounts[:1], answer) })
+		r.reads.add(c, func() { r.readAccounts(c, m.Accounts, answer) })
 		return
 	}
 	r.reads.add(c, func() { r.readAccounts(c, m.Accounts, (*Replica).answerView) })
@@ -243,7 +247,7 @@ func (r *Replica) answerView(c call, v accountView) {
 	reply.Applied = v.applied
 	reply.Term = s.Term
 	reply.Role = uint8(s.Role)
-	reply.Body = v.body
+	reply.Metadata = v.metadata
 }
 
 func (r *Replica) viewOf(accounts []shard.Account) accountView {
@@ -256,7 +260,7 @@ func (r *Replica) viewOf(accounts []shard.Account) accountView {
 			Sums: acc.Sums, CreditLine: acc.CreditLine,
 		}
 		if acc.Capped {
-			v.body = wire.AppendCap(v.body, i, r.state.CapOf(a))
+			v.balances[i].MaxBalance = r.state.CapOf(a)
 		}
 	}
 	return v

@@ -49,8 +49,8 @@ func decodeBody[T any](t *testing.T, reply *wire.Reply) T {
 func TestAccountsAreCountedInSlices(t *testing.T) {
 	b, r, _ := waitingAudit(t)
 	b.call(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
-	b.call(b.leader(1), &wire.QueryRequest{Kind: query.PastTotals.Number, Text: "0"})
-	b.call(b.leader(1), &wire.QueryRequest{Kind: query.Decimals.Number, Limit: 1})
+	b.call(b.leader(1), query.PastTotals.With(query.PastTotalsArgs{}).Message(wire.Header{}, false))
+	b.call(b.leader(1), query.Decimals.With(query.DecimalsArgs{InUse: true}).Message(wire.Header{}, false))
 	b.tick(1)
 
 	// The audit and these three requests wait while the count takes 100 accounts a turn.

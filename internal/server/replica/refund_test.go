@@ -75,7 +75,7 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	b.prepare(1, refundOf(t, 4, 2)...)
 	var keeper, other serverapi.Refunds
 	for s, into := range []*serverapi.Refunds{&keeper, &other} {
-		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), &wire.QueryRequest{Kind: query.Refunds.Number, Strong: true, ID: id(1)})
+		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), query.Refunds.With(query.ByID{ID: id(1)}).Message(wire.Header{}, true))
 		require.NoError(t, json.Unmarshal(reply.Body, into))
 	}
 
@@ -98,7 +98,7 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 // A lookup settles nothing, so it may report on the refunds only if none can have been acknowledged.
 func TestLookupIncludesRefundsOnlyIfNothingIsUnsettled(t *testing.T) {
 	b := newBank(t).boot()
-	lookUp := func(withRefunds uint32) *serverapi.Refunds {
+	lookUp := func(withRefunds bool) *serverapi.Refunds {
 		args := query.ByID{ID: id(1), WithRefunds: withRefunds, Encoding: serverapi.Compact}
 		reply := b.ask(b.leader(1), query.Transfer.With(args).Message(wire.Header{}, true))
 		var found serverapi.Lookup
@@ -107,17 +107,17 @@ func TestLookupIncludesRefundsOnlyIfNothingIsUnsettled(t *testing.T) {
 	}
 
 	b.acknowledge(paymentToRefund())
-	require.Nil(t, lookUp(1), "the payment is prepared")
+	require.Nil(t, lookUp(true), "the payment is prepared")
 
 	// The query for the refunds finishes the payment.
 	var want serverapi.Refunds
-	reply := b.ask(b.leader(1), &wire.QueryRequest{Kind: query.Refunds.Number, Strong: true, ID: id(1)})
+	reply := b.ask(b.leader(1), query.Refunds.With(query.ByID{ID: id(1)}).Message(wire.Header{}, true))
 	require.NoError(t, json.Unmarshal(reply.Body, &want))
-	require.Equal(t, &want, lookUp(1))
-	require.Nil(t, lookUp(0), "they were not requested")
+	require.Equal(t, &want, lookUp(true))
+	require.Nil(t, lookUp(false), "they were not requested")
 
 	b.acknowledge(refundOf(t, 2, 3))
-	require.Nil(t, lookUp(1), "a refund is prepared")
+	require.Nil(t, lookUp(true), "a refund is prepared")
 }
 
 func TestBatchOfRefundsIsPaced(t *testing.T) {

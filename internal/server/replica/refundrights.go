@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"fmt"
 	"slices"
 
 	"raftbank/internal/core/ledger"
@@ -55,7 +56,8 @@ func (r *Replica) mayDebit(request transferRequest, records []ledger.Record) boo
 			continue
 		}
 		if _, known := r.state.Lookup(op.ID()); !known {
-			r.answers.status(c, wire.StatusBadRequest, wire.ForbiddenRefund(op.ID(), what))
+			why := fmt.Sprintf("transfer %s: the right refund cannot pay from %s; that requires the right accounts", op.ID(), what)
+			r.answers.refuse(c, wire.StatusBadRequest, wire.CodeMissingRight, why)
 			return false
 		}
 	}

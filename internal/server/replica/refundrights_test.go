@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -36,6 +38,7 @@ func TestRestrictedRefundTakesNothingThatWasPassedOn(t *testing.T) {
 		wantResult(t, b.ask(b.leader(1), &wire.TransferRequest{Records: ledger.Link(payment...)}), "committed")
 		if !c.allowed {
 			wantBadRequest(t, refund(true), "passed money on")
+			require.Equal(t, wire.CodeMissingRight, refund(true).Code)
 
 			// Commit the refund as an earlier release would, so that the next request is a retry.
 			wantResult(t, refund(false), "committed")

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -26,7 +25,7 @@ func newScanner(t *testing.T) scanner {
 
 // statement asks for all lines of an account, and returns the request's number.
 func (s scanner) statement(a shard.Account) uint64 {
-	n := s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.Period.Number, Account: a, Limit: 10, Text: fmt.Sprint(0, int64(1)<<62)})
+	n := s.call(s.r.options.Server, query.Period.With(query.PeriodArgs{Account: a, Limit: 10, Period: query.Interval{ToNs: int64(1) << 62}}).Message(wire.Header{}, false))
 	s.settle()
 	return n
 }
@@ -103,7 +102,7 @@ func TestScansOfAClosedConnectionAreDropped(t *testing.T) {
 	running := s.r.NextWorker()
 	s.statement(2)
 	s.cut[s.r.options.Server] = true
-	s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.PastAccounts.Number, Strong: true, Accounts: []shard.Account{3}, Text: "0"})
+	s.call(s.r.options.Server, query.PastAccounts.With(query.PastAccountsArgs{Accounts: []shard.Account{3}}).Message(wire.Header{}, true))
 	s.settle() // it waits for its read index
 
 	// Closing the connection ends the keepalives and the waiting read.

@@ -36,12 +36,17 @@ func (oldestVoteIndex) MetadataFilter(*serverapi.AccountSearch) func([]byte) boo
 	return nil
 }
 
+func askTotals(b *bank, q serverapi.TotalsQuery) serverapi.PaymentTotals {
+	b.t.Helper()
+	return askIndex(b, query.PaymentTotals.With(query.TotalsArgs{Query: query.Encode(q)}))
+}
+
 // askIndex sends a query for the search index to the leader of the first shard.
-func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
+func askIndex[T any](b *bank, request query.Request[T]) (answer T) {
 	b.t.Helper()
 	r := b.replicas[b.leader(1)]
 	r.options.Search = oldestVoteIndex{}
-	n := b.call(b.leader(1), &wire.QueryRequest{Kind: kind, Strong: true, Text: string(view.Encode(query))})
+	n := b.call(b.leader(1), request.Message(wire.Header{}, true))
 	b.settle()
 	b.tick(settleAllTicks + giveUpEveryTicks)
 	for j := r.NextWorker(); j != nil; j = r.NextWorker() {
@@ -63,7 +68,7 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 	voteNs := s.Rows(s.OldestVoteRow(), 1)[0].TimeNs
 
 	// A search finds the transfer even in a period that begins after its vote.
-	page := askIndex[serverapi.SearchPage](b, query.Search.Number, serverapi.SearchQuery{FromNs: voteNs + 1})
+	page := askIndex(b, query.Search.With(query.SearchArgs{Query: query.Encode(serverapi.SearchQuery{FromNs: voteNs + 1})}))
 	require.Len(t, page.Hits, 1)
 
 	// Totals are marked as behind if the transfer could belong to them.
@@ -76,7 +81,7 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 		{serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{4}}, false},
 		{serverapi.TotalsQuery{Bounds: []int64{0, voteNs}}, false},
 	} {
-		require.Equal(t, c.behind, askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, c.query).Behind, "%+v", c.query)
+		require.Equal(t, c.behind, askTotals(b, c.query).Behind, "%+v", c.query)
 	}
 }
 
@@ -94,6 +99,6 @@ func TestTotalsSettleManyTransfersInRounds(t *testing.T) {
 		require.Greater(t, b.replicas[b.leader(s)].state.PreparedCount(), maxSettledAtOnce)
 	}
 
-	totals := askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}})
+	totals := askTotals(b, serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}})
 	require.False(t, totals.Behind)
 }

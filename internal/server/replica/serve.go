@@ -117,15 +117,11 @@ func (r *Replica) admit(c call, m wire.Message) bool {
 // serving reports whether the applied state may be used. It replies NOT_READY during an alarm,
 // while the log is being replayed, and on the learner of a split.
 func (r *Replica) serving(c call) bool {
-	switch {
-	case r.Group.Alarm() != "":
-		r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
-	case r.Group.Replaying():
-		r.answers.status(c, wire.StatusNotReady, wire.Notice{Server: r.options.Server, Detail: r.Group.Note()}.Encode())
-	default:
-		return !r.stillLearner(c)
+	if r.Group.Alarm() != "" || r.Group.Replaying() {
+		r.answers.notReady(c, r.Group.Notice())
+		return false
 	}
-	return false
+	return !r.stillLearner(c)
 }
 
 // stillLearner reports whether this server belongs to a new cluster and has not applied its SPLIT
@@ -134,7 +130,7 @@ func (r *Replica) stillLearner(c call) bool {
 	if !r.state.Following() {
 		return false
 	}
-	r.answers.status(c, wire.StatusNotReady, wire.Notice{Server: r.options.Server, Detail: r.Group.Note()}.Encode())
+	r.answers.notReady(c, r.Group.Notice())
 	return true
 }
 
@@ -181,9 +177,11 @@ func (r *Replica) logLagging() bool {
 	return oldest != nil && r.timeNs-oldest.sinceNs >= lagNs
 }
 
-func (r *Replica) busy(c call, why string) {
+func (r *Replica) busy(c call, why string) { r.busyWith(c, wire.CodeNone, why) }
+
+func (r *Replica) busyWith(c call, code wire.Code, why string) {
 	r.Group.Counters["busy"]++
-	r.answers.status(c, wire.StatusBusy, why)
+	r.answers.refuse(c, wire.StatusBusy, code, why)
 }
 
 // initialized reports whether GENESIS has been applied, and replies NOT_READY if not. GENESIS

@@ -171,7 +171,7 @@ func (r *Replica) giveUpRead(c call, silent shard.ID) {
 	}
 	r.answers.status(c, wire.StatusBusy, "an unfinished transfer waits for "+silent.String()+", which does not answer")
 	if refusal := r.answers.get(c).refusal; refusal != nil {
-		refusal.SetAwaited(silent)
+		refusal.Awaited = silent
 	}
 }
 

@@ -38,7 +38,7 @@ func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 	for name, n := range map[string]uint64{"a waiting read": waiting, "a new read": b.sendRead(3)} {
 		r := b.onlyReply(n)
 		require.Equal(t, wire.StatusBusy, r.Status, name)
-		require.Equal(t, shard.ID(2), r.Awaited(), name)
+		require.Equal(t, shard.ID(2), r.Awaited, name)
 		require.Contains(t, r.Text, "waits for C2", name)
 	}
 	require.Equal(t, wire.StatusOK, b.onlyReply(b.sendRead(4)).Status, "a read of another account")
@@ -47,7 +47,7 @@ func TestRequestsDoNotWaitForASilentShard(t *testing.T) {
 	r := b.transfer(transfer{id: 2, from: 3, to: 4, amount: 1}.record())
 	require.Len(t, r.Results, 1)
 	require.Equal(t, ledger.ResultDefer, r.Results[0].Code)
-	require.Equal(t, shard.ID(2), r.Awaited())
+	require.Equal(t, shard.ID(2), r.Awaited)
 
 	// Both work again when C2 is back.
 	b.drop = nil

@@ -15,7 +15,7 @@ const tickNs = tickMs * 1e6
 
 // fullStatement asks for a page that is full after addRows.
 func fullStatement() *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: query.Statement.Number, Account: 1}
+	return query.Statement.With(query.StatementArgs{Account: 1}).Message(wire.Header{}, false)
 }
 
 // busyBank returns a bank whose first leader guarantees lists only busyWork in each tick.
@@ -45,15 +45,14 @@ func (b *bank) answeredWithoutATick(s shard.ServerID, copies int, m wire.Message
 
 func TestListsPayOnlyForWhatTheyFind(t *testing.T) {
 	for name, m := range map[string]*wire.QueryRequest{
-		"accounts":             {Kind: query.Accounts.Number, Text: "ana:"},
-		"accounts in currency": {Kind: query.Accounts.Number, Text: "ana:", Currency: shard.CurrencyOf("EUR")},
-		"holds":                {Kind: query.Holds.Number, Account: 3},
-		"incoming holds":       {Kind: query.HoldsFor.Number, Account: 3},
-		"changes":              {Kind: query.AccountChanges.Number, Account: 3},
+		"accounts":             query.Accounts.With(query.AccountsArgs{Prefix: "ana:"}).Message(wire.Header{}, true),
+		"accounts in currency": query.Accounts.With(query.AccountsArgs{Prefix: "ana:", Currency: shard.CurrencyOf("EUR")}).Message(wire.Header{}, true),
+		"holds":                query.Holds.With(query.HoldsArgs{Account: 3}).Message(wire.Header{}, true),
+		"incoming holds":       query.HoldsFor.With(query.AccountPage{Account: 3}).Message(wire.Header{}, true),
+		"changes":              query.AccountChanges.With(query.AccountPage{Account: 3}).Message(wire.Header{}, true),
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, _ := busyBank(t)
-			m.Strong = true
 			// The allowance is enough for five full pages.
 			require.Equal(t, 100, b.answeredWithoutATick(b.leader(1), 100, m))
 		})
@@ -154,7 +153,7 @@ func TestStrongListsAreSpreadOverTurns(t *testing.T) {
 	r.AddLoopTime(0, tickNs)
 	const lists = 5000
 	for range lists {
-		b.call(b.leader(1), &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, Account: 3})
+		b.call(b.leader(1), query.Holds.With(query.HoldsArgs{Account: 3}).Message(wire.Header{}, true))
 	}
 	answered, mostInATurn := 0, 0
 	b.afterTurn = func(out Output) {
@@ -177,7 +176,7 @@ func TestListsStopBorrowingWhileManyReadsWaitForOtherShards(t *testing.T) {
 	b.dropInquiries()
 	b.prepare(1, transfer{id: 1, from: 3, to: 1003, amount: 1}.record())
 	r.AddLoopTime(0, tickNs)
-	b.answeredWithoutATick(b.leader(1), 1000, &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
+	b.answeredWithoutATick(b.leader(1), 1000, query.Statement.With(query.StatementArgs{Account: 3}).Message(wire.Header{}, true))
 	require.GreaterOrEqual(t, r.settling.count[settleRead], maxWaitsToLend)
 	require.LessOrEqual(t, r.settling.count[settleRead], maxWaitsToLend+5)
 }
@@ -202,7 +201,7 @@ func TestQueuedStrongQueriesEndWithTheLeadership(t *testing.T) {
 func TestManyListsWaitAndDoNotPauseTheirConnection(t *testing.T) {
 	b, r := busyBank(t)
 	a := newAsker(b, b.leader(1))
-	a.ask(1, 1000, &wire.QueryRequest{Kind: query.Holds.Number, Account: 3})
+	a.ask(1, 1000, query.Holds.With(query.HoldsArgs{Account: 3}).Message(wire.Header{}, false))
 	a.ask(1, 1, &wire.AdminRequest{Kind: wire.AdminStatus})
 	require.Empty(t, r.out.Pause)
 	for range 20 {
@@ -217,7 +216,7 @@ func TestManyListsWaitAndDoNotPauseTheirConnection(t *testing.T) {
 func TestFollowerSlowsDownAFloodOfStrongLists(t *testing.T) {
 	b, _ := busyBank(t)
 	a := newAsker(b, b.leader(1)%3+1)
-	m := &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, Account: 3}
+	m := query.Holds.With(query.HoldsArgs{Account: 3}).Message(wire.Header{}, true)
 
 	// A client that has not heard of the new leader yet gets its answers at once.
 	a.ask(1, maxExpensive, m)
@@ -231,13 +230,12 @@ func TestFollowerSlowsDownAFloodOfStrongLists(t *testing.T) {
 func TestListsCannotTakeTheMemoryOfIDChecks(t *testing.T) {
 	b, r := busyBank(t)
 	a := newAsker(b, b.leader(1))
-	m := fullStatement()
-	m.Text = string(make([]byte, 32<<10))
+	m := query.Statement.With(query.StatementArgs{Account: 1, Cursor: string(make([]byte, 32<<10))}).Message(wire.Header{}, false)
 	a.ask(1, 400, m)
 	require.NotEmpty(t, r.out.Pause, "the lists have not filled their quota")
 
 	r.out.Pause = nil
-	a.ask(1, 1, wire.NewLookup(wire.Header{}, make([]ledger.TransferID, wire.MaxQueryItems)))
+	a.ask(1, 1, &wire.StatusRequest{IDs: make([]ledger.TransferID, wire.MaxQueryItems), Lookup: true})
 	require.Empty(t, r.out.Pause)
 }
 

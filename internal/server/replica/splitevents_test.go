@@ -27,7 +27,7 @@ func TestTransferAcrossASplitHasOneEvent(t *testing.T) {
 	wantRead(t, b.ask(b.leader(4), read), sums{credits: 10, debits: 4})
 
 	for s, want := range map[shard.ID]int{1: 0, 2: 0, 4: 1} {
-		r := b.ask(b.leader(s), &wire.QueryRequest{Kind: query.Events.Number, Strong: true, Cursor: "0"})
+		r := b.ask(b.leader(s), query.Events.With(query.EventsArgs{Cursor: "0"}).Message(wire.Header{}, true))
 		var page serverapi.Events
 		require.NoError(t, json.Unmarshal(r.Body, &page), "%s", s)
 		require.Len(t, page.Entries, want, "events of %s", s)

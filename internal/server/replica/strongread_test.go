@@ -88,11 +88,9 @@ func TestStrongReadWithMetadataSettlesItsAccount(t *testing.T) {
 	b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{settings.Change()}})
 	b.acknowledge(ledger.Operation{transfer{id: 1, from: 1003, to: 3, amount: 5}.record()})
 
-	r := b.ask(b.leader(1), wire.NewBalanceWithMetadata(wire.Header{}, 3))
+	r := b.ask(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}, WithMetadata: true})
 	wantRead(t, r, sums{credits: 15})
-	text, included := r.Metadata()
-	require.True(t, included)
-	require.Equal(t, settings.Metadata, text)
+	require.Equal(t, settings.Metadata, r.Metadata)
 }
 
 // A read must leave out a transfer that it found undecided, even if that transfer is posted before

@@ -10,7 +10,6 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 	"raftbank/internal/storage/datadir"
@@ -79,7 +78,7 @@ func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 	job.Run()
 	s.split(1)
 	firstBlock := func() []byte {
-		n := s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
+		n := s.call(s.r.options.Server, query.TrialBalance.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false))
 		s.jobsIn(1)
 		reply := s.onlyReply(n)
 		require.Equal(t, wire.StatusOK, reply.Status, "the report")

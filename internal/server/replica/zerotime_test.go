@@ -17,7 +17,7 @@ func TestCommitTimeOfZeroHasItsOwnReply(t *testing.T) {
 	hold := ledger.Transfer{ID: id(1), Kind: ledger.KindHold, Debit: 1, Credit: 2, Amount: ledger.Units(4), UserData: 60}.Record()
 	placed := b.transfer(hold)
 	wantResult(t, placed, "committed")
-	require.Zero(t, placed.CommitNs())
+	require.Zero(t, placed.CommitNs)
 
 	b.clockNs = 1e6
 	b.tick(10)
@@ -25,10 +25,10 @@ func TestCommitTimeOfZeroHasItsOwnReply(t *testing.T) {
 	commitNs := map[uint32]int64{} // by item
 	for _, reply := range b.replies[n] {
 		for _, result := range reply.Results {
-			commitNs[result.Item] = reply.CommitNs()
+			commitNs[result.Item] = reply.CommitNs
 		}
 		for _, run := range reply.Committed {
-			commitNs[run.First] = reply.CommitNs()
+			commitNs[run.First] = reply.CommitNs
 		}
 	}
 	require.Len(t, commitNs, 2)

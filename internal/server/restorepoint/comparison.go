@@ -70,9 +70,9 @@ func (c *Comparison) ask() {
 	}
 }
 
-// Step processes a message for which IsMessage is true.
-func (c *Comparison) Step(from shard.ServerID, raw wire.Message) {
-	m, ok := decode(raw.(*wire.Reply).Body)
+// Step processes a peer's message.
+func (c *Comparison) Step(from shard.ServerID, raw *wire.RestorePoint) {
+	m, ok := decode(raw.Body)
 	if !ok || !c.restored() {
 		return
 	}

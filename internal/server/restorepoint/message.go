@@ -23,23 +23,17 @@ type message struct {
 	request bool
 }
 
-// IsMessage reports whether a peer's message is for Comparison.Step.
-func IsMessage(m wire.Message) bool {
-	reply, ok := m.(*wire.Reply)
-	return ok && reply.Request == wire.RequestRestorePoint
-}
-
 // encode writes these fields in little-endian order, with sizes in bytes: request (1), Confirmed
 // (1), the id of the bank that was backed up (16), number of clusters (4), their row counts (8
 // each), number of founders (4), founders (8 each), and the backup's name.
-func (m message) encode() *wire.Reply {
+func (m message) encode() *wire.RestorePoint {
 	b := appendBool(nil, m.request)
 	b = appendBool(b, m.Confirmed)
 	b = append(b, m.Point.Bank[:]...)
 	b = appendNumbers(b, m.Point.Rows)
 	b = appendNumbers(b, m.Founders)
 	b = append(b, m.Point.Name...)
-	return &wire.Reply{Request: wire.RequestRestorePoint, Status: wire.StatusOK, Body: b}
+	return &wire.RestorePoint{Body: b}
 }
 
 // decode reads the body that encode wrote. ok is false for anything else.

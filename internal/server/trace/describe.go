@@ -148,7 +148,7 @@ func answerTo(item uint32, m *wire.Reply) (state, reason string) {
 		return ledger.Prepared.String(), ""
 	case i < 0:
 		return "", ""
-	case m.Results[i].Code == ledger.ResultDefer:
+	case m.Results[i].Code == ledger.ResultDefer, m.Results[i].Code == ledger.ResultStale:
 		return "deferred", ""
 	case m.Results[i].Code == ledger.ResultConflict:
 		return "conflict", ""

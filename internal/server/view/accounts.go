@@ -46,7 +46,7 @@ func (v *View) closingCursor(m query.ClosingArgs) (number uint32, from ledger.Cl
 			from.Rest, err = ledger.ParseCursor(rest)
 		}
 	}
-	from.BankOnly = m.Only == wire.BankOnly
+	from.BankOnly = m.BankOnly
 	return uint32(n), from, err
 }
 

@@ -65,7 +65,7 @@ func (s *feeStatement) checkPage(b *feeBank, first, limit int) {
 	var closing, credits big.Int
 	for more := true; more; more = q.Row != 0 {
 		var page serverapi.DatedPage
-		b.mustScan(wire.QueryRequest{Kind: query.Dated.Number, Account: shard.Fees, Text: string(Encode(q))}, &page)
+		b.mustScan(*query.Dated.With(query.DatedArgs{Account: shard.Fees, Query: query.Encode(q)}).Message(wire.Header{}, false), &page)
 		if page.Head != nil {
 			closing.SetString(page.Head.Balance, 10)
 		}
@@ -160,17 +160,17 @@ func TestPeriodAndJournalAreLinear(t *testing.T) {
 		b.ScanBudget = 32
 		b.payFees(lines, atRandom)
 		b.rows.read = 0
-		m := wire.QueryRequest{Kind: query.Period.Number, Account: shard.Fees, Limit: 20, Text: fmt.Sprint(0, b.nowNs)}
-		for more := true; more; more = m.Cursor != "" {
+		args := query.PeriodArgs{Account: shard.Fees, Limit: 20, Period: query.Interval{ToNs: b.nowNs}}
+		for more := true; more; more = args.Cursor != "" {
 			var page serverapi.Period
-			b.mustScan(m, &page)
-			m.Cursor = page.Next
+			b.mustScan(*query.Period.With(args).Message(wire.Header{}, false), &page)
+			args.Cursor = page.Next
 		}
 		period = b.rows.read
 		q := serverapi.ReportQuery{Span: ledger.Span{To: feeBankDay, KnownNs: b.nowNs - 1}, End: b.State.RowCount(), Limit: 20}
 		for more := true; more; more = q.Row != 0 {
 			var page serverapi.JournalPage
-			b.mustScan(wire.QueryRequest{Kind: query.Journal.Number, Text: string(Encode(q))}, &page)
+			b.mustScan(*query.Journal.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false), &page)
 			q.Row = page.Next
 		}
 		return period, b.rows.read - period

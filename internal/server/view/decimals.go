@@ -10,7 +10,7 @@ import (
 // Decimals returns the decimal places of the currencies. If the query also asks which currencies
 // are in use, it returns an AfterCount, because that requires counting all accounts.
 func (v *View) Decimals(m query.DecimalsArgs) (any, error) {
-	if m.InUse == 0 {
+	if !m.InUse {
 		return v.decimals(), nil
 	}
 	return AfterCount(func(v *View, count *ledger.Count) any {

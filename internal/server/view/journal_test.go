@@ -22,7 +22,7 @@ func (b *feeBank) journal(q serverapi.ReportQuery) (r journalReading) {
 	q.Limit = serverapi.MaxReportLines
 	for ; r.pages == 0 || q.Row != 0; r.pages++ {
 		var page serverapi.JournalPage
-		b.mustScan(wire.QueryRequest{Kind: query.Journal.Number, Text: string(Encode(q))}, &page)
+		b.mustScan(*query.Journal.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false), &page)
 		r.lines = append(r.lines, page.Lines...)
 		q.Row = page.Next
 	}

@@ -26,10 +26,7 @@ const provisionalMark = "~"
 // Finality reports whether a time is final: no further payment can be dated at or before it on this
 // shard.
 func (v *View) Finality(m query.AtTime) (*serverapi.Finality, error) {
-	atNs, err := m.At.Ns()
-	if err != nil {
-		return nil, err
-	}
+	atNs := m.AtNs
 	s := v.State
 	f := &serverapi.Finality{
 		Final: s.Final(atNs), Level: s.Marks().Level, FoundedNs: s.FoundedNs(), SplitNs: s.SplitNs(), BookNs: s.BookNs(),
@@ -43,14 +40,12 @@ func (v *View) Finality(m query.AtTime) (*serverapi.Finality, error) {
 
 // PastAccounts returns a scan for accounts as they were at a time.
 func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
-	atNs, err := m.At.Ns()
-	if err != nil {
-		return nil, err
-	}
+	atNs := m.AtNs
 	if len(m.Accounts) > MaxLines {
 		return nil, fmt.Errorf("%d accounts in one request for past balances: at most %d", len(m.Accounts), MaxLines)
 	}
 	var accounts ledger.Rewind
+	var err error
 	cursor, provisional := strings.CutPrefix(m.Cursor, provisionalMark)
 	if m.Cursor == "" {
 		accounts, provisional = v.State.Rewind(slices.Compact(slices.Sorted(slices.Values(m.Accounts)))), !v.State.Final(atNs)
@@ -100,10 +95,7 @@ func pastAccountsOf(list []ledger.PastAccount) []serverapi.Account {
 // first page starts from the current totals of all accounts. Every page subtracts the payments
 // dated after that time in one range of rows, and the client adds up the pages.
 func (v *View) PastTotals(m query.PastTotalsArgs) (any, error) {
-	atNs, err := m.At.Ns()
-	if err != nil {
-		return nil, err
-	}
+	atNs := m.AtNs
 	if !v.State.Final(atNs) {
 		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", atNs, v.State.Shard())
 	}
@@ -143,10 +135,7 @@ func (v *View) subtract(tally *ledger.Tally, atNs int64, rows ledger.RowRange) *
 
 // Period returns a scan for a page of the statement of a period.
 func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
-	fromNs, toNs, err := m.Period.Ns()
-	if err != nil {
-		return nil, err
-	}
+	fromNs, toNs := m.Period.FromNs, m.Period.LastNs()+1
 	head, err := v.statementHead(m.StatementArgs)
 	if err != nil {
 		return nil, err

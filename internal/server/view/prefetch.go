@@ -33,7 +33,7 @@ func Prefetching[A, H any](want func(*View, *ledger.Prefetch, A), handle func(*V
 
 // WantTransfer says what View.TransferByID reads.
 func WantTransfer(_ *View, p *ledger.Prefetch, m query.ByID) {
-	if m.WithRefunds != 0 {
+	if m.WithRefunds {
 		p.RefundCount(m.ID)
 		return
 	}

@@ -119,7 +119,7 @@ func (v *View) freshness(strong bool) serverapi.Freshness {
 func (v *View) TransferByID(m query.ByID) (any, error) {
 	l := serverapi.Lookup{ShardTransfer: *v.Transfer(m.ID, v.Strong)}
 	committed := l.State == ledger.Committed.String()
-	if m.WithRefunds != 0 && committed && v.State.RefundCount(m.ID) == 0 {
+	if m.WithRefunds && committed && v.State.RefundCount(m.ID) == 0 {
 		l.Refunds = v.refundsPage(m.ID, func(ledger.TransferID) []ledger.StoredRefund { return nil })
 	}
 	return encoded(l.Encode(m.Encoding)), nil

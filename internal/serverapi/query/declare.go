@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -20,11 +19,18 @@ const (
 	Report             // slow, with the deadline of an audit
 )
 
-// paces has every declared kind. It does not change after the package is initialized.
-var paces = map[wire.QueryKind]Pace{}
+// declaration is what all kinds have, whatever their types.
+type declaration struct {
+	pace   Pace
+	args   reflect.Type
+	layout wire.Layout
+}
+
+// declared has every kind. It does not change after the package is initialized.
+var declared = map[wire.QueryKind]declaration{}
 
 // Numbers returns the numbers of all kinds, in ascending order.
-func Numbers() []wire.QueryKind { return slices.Sorted(maps.Keys(paces)) }
+func Numbers() []wire.QueryKind { return slices.Sorted(maps.Keys(declared)) }
 
 // IsSlow reports whether a request can keep a server busy for long, because it scans the history
 // or all accounts. A copy that is sent to the same server would only queue up behind it.
@@ -33,89 +39,72 @@ func IsSlow(m wire.Message) bool {
 	case *wire.AuditRequest:
 		return m.Step == wire.AuditCollect
 	case *wire.QueryRequest:
-		return paces[m.Kind] != Quick
+		return declared[m.Kind].pace != Quick
 	}
 	return false
 }
 
 // Kind is a kind of query with the arguments A and the answer R.
-type Kind[A, R any] struct {
-	Number wire.QueryKind
-	fields []field
-}
-
-// field has the indexes of one argument in its struct and in wire.QueryRequest.
-type field struct{ arg, wire []int }
+type Kind[A, R any] struct{ Number wire.QueryKind }
 
 func declare[A, R any](number wire.QueryKind, pace Pace) Kind[A, R] {
-	if _, used := paces[number]; used {
+	if _, used := declared[number]; used {
 		panic(fmt.Sprintf("query: kind %d is declared twice", number))
 	}
-	paces[number] = pace
-	k := Kind[A, R]{Number: number}
-	for _, arg := range reflect.VisibleFields(reflect.TypeFor[A]()) {
-		if arg.Anonymous {
-			continue
-		}
-		carrier, ok := reflect.TypeFor[wire.QueryRequest]().FieldByName(cmp.Or(arg.Tag.Get("in"), arg.Name))
-		if !ok {
-			panic(fmt.Sprintf("query: no field of a request carries %s of kind %d", arg.Name, number))
-		}
-		k.fields = append(k.fields, field{arg.Index, carrier.Index})
-	}
-	return k
+	args := reflect.TypeFor[A]()
+	declared[number] = declaration{pace, args, wire.LayoutOf(args)}
+	return Kind[A, R]{number}
 }
 
 // With returns the request with some arguments.
 func (k Kind[A, R]) With(args A) Request[R] {
-	m := wire.QueryRequest{Kind: k.Number}
-	for _, f := range k.fields {
-		from := reflect.ValueOf(&args).Elem().FieldByIndex(f.arg)
-		to := reflect.ValueOf(&m).Elem().FieldByIndex(f.wire)
-		if o, ok := from.Addr().Interface().(*wire.AccountOptions); ok {
-			from = reflect.ValueOf(o.Encode())
-		}
-		assign(to, from)
+	return Request[R]{
+		m:      wire.QueryRequest{Kind: k.Number, Args: declared[k.Number].layout.Append(nil, &args)},
+		window: windowOf(k.Number, &args),
 	}
-	return Request[R]{m}
 }
 
-// Args returns the arguments of a request of this kind. It parses no text, so it is cheap enough
-// for a server to call before it has charged the request to the caller's quota.
+// Parse decodes the arguments of a request into m.Parsed. A second call only repeats the result, so
+// the goroutine that reads a connection can do this work for the server's event loop. It does
+// nothing for an unknown kind.
+//
+// Errors: those of wire.Layout.Decode.
+func Parse(m *wire.QueryRequest) error {
+	kind, known := declared[m.Kind]
+	if !known || m.Parsed != nil {
+		err, _ := m.Parsed.(error)
+		return err
+	}
+	args := reflect.New(kind.args).Interface()
+	if err := kind.layout.Decode(m.Args, args); err != nil {
+		err = fmt.Errorf("the arguments of a query of kind %d: %w", m.Kind, err)
+		m.Parsed = err
+		return err
+	}
+	m.Parsed = args
+	m.ParsedItems = wire.ItemsIn(args)
+	return nil
+}
+
+// Args returns the arguments of a request of this kind. A server must first refuse a request for which
+// Parse fails, because its arguments would be empty.
 func (k Kind[A, R]) Args(m *wire.QueryRequest) (args A) {
-	for _, f := range k.fields {
-		from := reflect.ValueOf(m).Elem().FieldByIndex(f.wire)
-		to := reflect.ValueOf(&args).Elem().FieldByIndex(f.arg)
-		if to.Type() == reflect.TypeFor[wire.AccountOptions]() {
-			from = reflect.ValueOf(m.AccountOptions())
-		}
-		assign(to, from)
+	request := *m
+	_ = Parse(&request)
+	if parsed, ok := request.Parsed.(*A); ok {
+		return *parsed
 	}
 	return args
 }
 
-// assign copies an argument to or from the field that carries it. A list of strings carries a
-// single string as its first item, and is empty if the string is.
-func assign(to, from reflect.Value) {
-	switch {
-	case from.Kind() == reflect.String && to.Kind() == reflect.Slice:
-		if from.Len() > 0 {
-			to.Set(reflect.ValueOf([]string{from.String()}))
-		}
-	case from.Kind() == reflect.Slice && to.Kind() == reflect.String:
-		if from.Len() > 0 {
-			to.SetString(from.Index(0).String())
-		}
-	default:
-		to.Set(from.Convert(to.Type()))
-	}
+// Request is a query whose answer is an R.
+type Request[R any] struct {
+	m      wire.QueryRequest
+	window Window
 }
 
-// Request is a query whose answer is an R.
-type Request[R any] struct{ m wire.QueryRequest }
-
 // Pace returns the pace of the request's kind.
-func (r Request[R]) Pace() Pace { return paces[r.m.Kind] }
+func (r Request[R]) Pace() Pace { return declared[r.m.Kind].pace }
 
 // Message returns the request as it is sent. A strong one is answered linearizably, by the leader.
 func (r Request[R]) Message(h wire.Header, strong bool) *wire.QueryRequest {

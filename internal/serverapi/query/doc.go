@@ -3,14 +3,14 @@
 //
 // # Adding a kind
 //
-//  1. Declare it in kinds.go with an unused number, and pin its request in kinds_test.go.
+//  1. Declare it in kinds.go with an unused number, and add it to testdata/kinds.txt.
 //  2. Give it a row in internal/server/replica/querytable.go, with its cost and its handler.
 //  3. Give it a right in internal/network/transport/rights.go.
 //
 // A test fails until each step is done. Clients then send it with conn.Query.
 //
-// A server of an earlier release refuses an unknown kind, but ignores an unknown argument. A new
-// filter therefore needs a new kind, or a field in the answer that confirms it.
+// A server of an earlier release refuses an unknown kind, and an unknown argument that is not
+// skippable.
 //
 // Read first: kinds.go.
 package query

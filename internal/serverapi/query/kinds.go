@@ -1,9 +1,10 @@
 package query
 
 import (
+	"math"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 )
 
@@ -32,7 +33,7 @@ var (
 	AccountSearch = declare[AccountSearchArgs, serverapi.Accounts](62, Scan)
 	Ranking       = declare[RankingArgs, serverapi.Accounts](65, Quick)
 
-	Chart        = declare[AtTime, serverapi.ChartCopy](70, Quick) // the time is optional
+	Chart        = declare[AtTime, serverapi.ChartCopy](70, Quick)
 	TrialBalance = declare[ReportArgs, serverapi.TrialPage](71, Report)
 	Journal      = declare[ReportArgs, serverapi.JournalPage](72, Report)
 	Dated        = declare[DatedArgs, serverapi.DatedPage](73, Report)
@@ -45,114 +46,128 @@ var (
 // asks for another encoding.
 type RawRows []byte
 
-// The arguments. Each travels in the field of wire.QueryRequest that has its name, or that its tag
-// names. Unless noted, a Cursor is empty or the Next of an answer, and a Limit of 0 is a full page.
+// The arguments. Their tags are as in package wire. A name has the same number in every struct, so that
+// structs can embed each other. Unless noted, a Cursor is empty or the Next of an answer, and a Limit
+// of 0 is a full page.
 type (
-	// ByID names a payment. Only Transfer uses the other arguments, and servers up to 0.9.0 ignore them.
+	// ByID names a payment. Only Transfer uses the other arguments.
 	ByID struct {
-		ID          ledger.TransferID
-		WithRefunds uint32             `in:"Limit"` // 1 asks for serverapi.Lookup.Refunds
-		Encoding    serverapi.Encoding `in:"Names"`
+		ID          ledger.TransferID  `wire:"1"`
+		WithRefunds bool               `wire:"15,skippable"` // asks for serverapi.Lookup.Refunds
+		Encoding    serverapi.Encoding `wire:"6,skippable"`
 	}
 
 	AtTime struct {
-		At Time `in:"Text"` // the leader waits briefly for it to be final
+		AtNs int64 `wire:"8"` // unless it is 0, the leader waits briefly for it to be final
+	}
+	// Interval is a period in Unix nanoseconds, which excludes its end.
+	Interval struct {
+		FromNs int64 `wire:"9"`
+		ToNs   int64 `wire:"10"`
 	}
 	AccountPage struct {
-		Account shard.Account
-		Cursor  string // the row or version below which the page begins
-		Limit   uint32
+		Account shard.Account `wire:"2"`
+		Cursor  string        `wire:"4"` // the row or version below which the page begins
+		Limit   uint32        `wire:"5"`
 	}
 	StatementArgs struct {
-		Account  shard.Account
-		Currency shard.Currency // of a company account
-		Cursor   string
-		Limit    uint32
-		// Encoding is ignored by servers up to 0.8.0. The answer shows which one it has.
-		Encoding serverapi.Encoding `in:"Names"`
+		Account  shard.Account      `wire:"2"`
+		Currency shard.Currency     `wire:"3"` // of a company account
+		Cursor   string             `wire:"4"`
+		Limit    uint32             `wire:"5"`
+		Encoding serverapi.Encoding `wire:"6,skippable"` // the answer shows which one it has
 	}
 	PeriodArgs struct {
 		StatementArgs
-		Period Interval `in:"Text"`
+		Period Interval
 	}
 	EventsArgs struct {
-		Types    []string `in:"Names"` // default: serverapi.EventCommitted
-		Cursor   string   // the first row; empty: the end of the history
-		Limit    uint32
-		Encoding serverapi.EventEncoding `in:"Text"`
+		Types    []string                `wire:"14"` // default: serverapi.EventCommitted
+		Cursor   string                  `wire:"4"`  // the first row; empty: the end of the history
+		Limit    uint32                  `wire:"5"`
+		Encoding serverapi.EventEncoding `wire:"6,skippable"`
+	}
+	AccountOptions struct {
+		Metadata  bool                `wire:"18"` // include the accounts' metadata
+		Identity  bool                `wire:"19"` // answer with serverapi.Identities instead of serverapi.Accounts
+		ByState   bool                `wire:"20"` // list only the accounts in State
+		State     ledger.AccountState `wire:"21"`
+		Overdrawn bool                `wire:"22"`           // list only the accounts with a negative balance
+		Compact   bool                `wire:"23,skippable"` // use serverapi.Compact, except with Identity
 	}
 	// AccountList selects a page of accounts in the order of their names.
 	AccountList struct {
-		Options  wire.AccountOptions `in:"Account"`
-		Currency shard.Currency
-		Cursor   string
-		Limit    uint32
+		Options  AccountOptions
+		Currency shard.Currency `wire:"3"`
+		Cursor   string         `wire:"4"`
+		Limit    uint32         `wire:"5"`
 	}
 	// AccountsArgs asks for Names and Accounts, or without them for a list.
 	AccountsArgs struct {
-		Names    []string
-		Accounts []shard.Account
-		Prefix   string `in:"Text"`
+		Names    []string        `wire:"11"`
+		Accounts []shard.Account `wire:"12"`
+		Prefix   string          `wire:"13"`
 		AccountList
 	}
 	AccountSearchArgs struct {
-		Query JSON[serverapi.AccountSearch] `in:"Text"`
+		Query JSON[serverapi.AccountSearch] `wire:"7"`
 		AccountList
 	}
 	// RankingArgs asks for the Limit accounts that rank first in the slice of names after Cursor.
 	RankingArgs struct {
-		Query JSON[serverapi.RankingQuery] `in:"Text"`
+		Query JSON[serverapi.RankingQuery] `wire:"7"`
 		AccountList
 	}
 	// HoldsArgs asks for the hold with ID and up to Limit of its adjustments, or without an ID for
 	// the active holds of a payer.
 	HoldsArgs struct {
-		ID ledger.TransferID
+		ID ledger.TransferID `wire:"1"`
 		AccountPage
 	}
 	// ClosingArgs asks for the accounts as an audit's cut found them.
 	ClosingArgs struct {
-		Only   string `in:"Text"` // empty or wire.BankOnly
-		Cursor string // on the first page, the audit's number
-		Limit  uint32
+		BankOnly bool   `wire:"17"` // only the company accounts
+		Cursor   string `wire:"4"`  // on the first page, the audit's number
+		Limit    uint32 `wire:"5"`
 	}
 	RowsArgs struct {
-		Cursor string // the first row
-		Limit  uint32 // 0: none
+		Cursor string `wire:"4"` // the first row
+		Limit  uint32 `wire:"5"` // 0: none
 	}
 	DecimalsArgs struct {
-		InUse uint32 `in:"Limit"` // 1 also asks for the currencies in use
+		InUse bool `wire:"16"` // also asks for the currencies in use
 	}
 	RelatedArgs struct {
-		Query JSON[serverapi.RelatedQuery] `in:"Text"`
+		Query JSON[serverapi.RelatedQuery] `wire:"7"`
 	}
 	PastAccountsArgs struct {
-		At       Time `in:"Text"`
-		Accounts []shard.Account
-		Cursor   string
+		AtNs     int64           `wire:"8"`
+		Accounts []shard.Account `wire:"12"`
+		Cursor   string          `wire:"4"`
 	}
 	PastTotalsArgs struct {
-		At     Time `in:"Text"` // must be final
-		Cursor string
+		AtNs   int64  `wire:"8"` // must be final
+		Cursor string `wire:"4"`
 	}
 	SearchArgs struct {
-		Query JSON[serverapi.SearchQuery] `in:"Text"`
-		Limit uint32
-		// Encoding is ignored by servers up to 0.9.0. The answer shows which one it has.
-		Encoding serverapi.Encoding `in:"Names"`
+		Query    JSON[serverapi.SearchQuery] `wire:"7"`
+		Limit    uint32                      `wire:"5"`
+		Encoding serverapi.Encoding          `wire:"6,skippable"`
 	}
 	TotalsArgs struct {
-		Query JSON[serverapi.TotalsQuery] `in:"Text"`
+		Query JSON[serverapi.TotalsQuery] `wire:"7"`
 	}
 	ReportArgs struct {
-		Query JSON[serverapi.ReportQuery] `in:"Text"`
+		Query JSON[serverapi.ReportQuery] `wire:"7"`
 	}
 	DatedArgs struct {
-		Query    JSON[serverapi.ReportQuery] `in:"Text"`
-		Account  shard.Account
-		Currency shard.Currency // of a company account
-		// Servers of 0.10.0 ignore the following arguments. The leader waits briefly for At to be final.
-		At       Time               `in:"Cursor"`
-		Encoding serverapi.Encoding `in:"Names"`
+		Query    JSON[serverapi.ReportQuery] `wire:"7"`
+		Account  shard.Account               `wire:"2"`
+		Currency shard.Currency              `wire:"3"` // of a company account
+		AtNs     int64                       `wire:"8"` // as in AtTime
+		Encoding serverapi.Encoding          `wire:"6,skippable"`
 	}
 )
+
+// LastNs returns the last moment of the period.
+func (i Interval) LastNs() int64 { return max(i.ToNs, math.MinInt64+1) - 1 }

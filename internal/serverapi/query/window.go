@@ -23,25 +23,28 @@ const (
 // Window returns the request's window. Only lists have one. Payments depend on lookups by name,
 // number or id, and events and backups have guaranteed rates, so none of those ever waits. The
 // company's reports have a quota in the client server.
-func (r Request[R]) Window() Window {
-	m := &r.m
-	w := Window{Kind: m.Kind, Size: listWindow}
-	switch m.Kind {
-	case Statement.Number, Period.Number:
-		if m.Limit == 0 || m.Limit > ShortPageLines {
+func (r Request[R]) Window() Window { return r.window }
+
+// windowOf returns the window of a query. args points to its arguments.
+func windowOf(kind wire.QueryKind, args any) Window {
+	w := Window{Kind: kind, Size: listWindow}
+	switch args := args.(type) {
+	case *PeriodArgs:
+		return windowOf(kind, &args.StatementArgs)
+	case *StatementArgs:
+		if args.Limit == 0 || args.Limit > ShortPageLines {
 			w.Size = longPageWindow
 		}
 		return w
-	case Accounts.Number:
-		if len(m.Names)+len(m.Accounts) == 0 {
+	case *AccountsArgs:
+		if len(args.Names)+len(args.Accounts) == 0 {
 			return w
 		}
-	case Holds.Number:
-		if m.ID.IsZero() {
+	case *HoldsArgs:
+		if args.ID.IsZero() {
 			return w
 		}
-	case HoldsFor.Number, AccountChanges.Number, PastAccounts.Number, Dated.Number,
-		Search.Number, PaymentTotals.Number, AccountSearch.Number, Ranking.Number:
+	case *AccountPage, *PastAccountsArgs, *DatedArgs, *SearchArgs, *TotalsArgs, *AccountSearchArgs, *RankingArgs:
 		return w
 	}
 	return Window{}

@@ -101,10 +101,12 @@ func reads(n int) question {
 // list asks the leader for a full page of one kind.
 func list(kind wire.QueryKind) question {
 	return func(h wire.Header, random *rand.Rand) wire.Message {
-		m := &wire.QueryRequest{Header: h, Kind: kind, Strong: true}
+		var page query.AccountPage
 		if kind != query.Accounts.Number {
-			m.Account = shard.Account(1000*int(h.Shard-1) + 1 + random.Intn(1000))
+			page.Account = shard.Account(1000*int(h.Shard-1) + 1 + random.Intn(1000))
 		}
+		m := query.HoldsFor.With(page).Message(h, true)
+		m.Kind = kind // Account has the same number in all arguments
 		return m
 	}
 }
@@ -238,6 +240,6 @@ func (b *bank) memory() (most int) {
 // clientHello returns the Hello of a current client, for tests that write frames themselves.
 func clientHello() *wire.Hello {
 	h := &wire.Hello{Role: wire.RoleClient}
-	h.StateProtocol()
+	h.Protocol = wire.CurrentProtocol
 	return h
 }

@@ -5,7 +5,7 @@
 //
 // Some build the last release of lab/suites/compat/testdata/releases.txt. TestUpgrade upgrades its
 // nine servers one by one under load, and rolls them back. Others pass checkpoints between the two
-// versions, split a cluster, or refund its payments twice at once while processes are killed.
+// versions, split a cluster of both, or refund its payments twice at once while processes are killed.
 //
 // The rest start this version on a stopped bank of a lower format level, from testdata/levels. They
 // check that each level's rules begin only with upgrade finish, and that earlier decisions stay.

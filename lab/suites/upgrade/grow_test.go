@@ -65,3 +65,37 @@ func (u *upgrade) finishAndGrow(grow string) {
 	}
 	u.run(0, "audit -o json", `"ok":true`)
 }
+
+// TestSplitBetweenReleases splits a cluster in the middle of a rolling upgrade, while customers pay
+// through the last release's client server. The upgrade is then completed, and rolled back.
+func TestSplitBetweenReleases(t *testing.T) {
+	u := lastRelease(t, nil)
+	u.openDoor(u.old)
+	load := u.load()
+	load.Run(1)
+	people := openCustomers(t, fmt.Sprintf("http://localhost:%d", u.Ports[0]), callers)
+	for _, n := range []int{1, 2, 4, 7} {
+		u.restart(n, u.new)
+	}
+
+	// The new cluster has servers of both releases too.
+	grow := u.growCommand()
+	u.runOld(0, grow+" --prepare")
+	u.must(u.Start(10))
+	u.Program = u.old
+	u.must(u.Start(11, 12))
+	u.runOld(0, grow, "C4")
+	u.work()
+
+	for _, n := range []int{3, 5, 8, 11, 6, 9, 12} {
+		u.restart(n, u.new)
+	}
+	u.runOld(0, "audit -o json", `"ok":true`)
+	for _, n := range []int{1, 4, 7, 10, 2, 5, 8, 11, 3, 6, 9, 12} {
+		u.restart(n, u.old)
+	}
+	u.run(0, "audit -o json", `"ok":true`)
+	people.end()
+	load.Stop()
+	u.compare(load)
+}

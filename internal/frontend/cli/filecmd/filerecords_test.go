@@ -91,7 +91,7 @@ func newRecords(t *testing.T, served *sessiontest.Bank, seen map[string]bool, wa
 	var lines []string
 	for _, cluster := range served.Topology.Clusters {
 		header := wire.Header{Request: 1, Shard: cluster.Shard, Placement: served.Topology.Version()}
-		reply, err := clienthook.Ask(t.Context(), cluster.Servers[0].Addr, &wire.QueryRequest{Header: header, Kind: query.Rows.Number, Limit: 1000})
+		reply, err := clienthook.Ask(t.Context(), cluster.Servers[0].Addr, query.Rows.With(query.RowsArgs{Limit: 1000}).Message(header, false))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,12 +2,6 @@ package wire
 
 import "raftbank/internal/core/ledger"
 
-// A frame of version 9 is a request of version 8 followed by Header.Actors. Only a request with
-// actors has that version.
-
-// ActorsVersion is the frame version of a request with actors.
-const ActorsVersion = 9
-
 // MaxActorRuns bounds Header.Actors.
 const MaxActorRuns = 256
 
