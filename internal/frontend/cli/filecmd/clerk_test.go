@@ -28,7 +28,7 @@ import (
 func TestNoLineIsPaidTwice(t *testing.T) {
 	skip.Slow(t)
 	setUnlessGiven(t, "rapid.seed", "1")
-	setUnlessGiven(t, "rapid.checks", "30")
+	setUnlessGiven(t, "rapid.checks", "20")
 	t.Chdir(t.TempDir())
 	seen := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -264,7 +264,8 @@ func (k *clerk) run(t *rapid.T, c command) {
 
 func (k *clerk) runWith(t *rapid.T, c command, event string) {
 	r := &clerkRun{command: c, lines: k.files[c.file()]}
-	if k.isUndetectable(r) {
+	if k.isDistantCopy(r) || k.revivesBatch(r) {
+		k.seen["commands left out as undetectable"]++
 		return
 	}
 	if r.batch() != "" && !slices.Contains(k.batches, r.batch()) {

@@ -66,14 +66,16 @@ type books struct {
 	hasIDs   bool
 	seen     map[string]int
 
-	payments []payment           // that have not been paid back
-	agreed   map[string][]int    // by batch, the employees whom it may pay once more
-	versions map[string][][]wage // by batch, the files from which it has paid
-	byHand   []int               // employees whose payments were reversed singly, and are corrected by hand
+	payments   []payment              // that have not been paid back
+	agreed     map[string][]int       // by batch, the employees whom it may pay once more
+	versions   map[string][][]wage    // by batch, the files from which it has paid
+	replacedBy map[string][]*clerkRun // by batch, the later runs of other batches with --again
+	byHand     []int                  // employees whose payments were reversed singly, and are corrected by hand
 }
 
 func newBooks(seen map[string]int) *books {
-	return &books{accounts: map[wage]client.Account{}, seen: seen, agreed: map[string][]int{}, versions: map[string][][]wage{}}
+	return &books{accounts: map[wage]client.Account{}, seen: seen, agreed: map[string][]int{},
+		versions: map[string][][]wage{}, replacedBy: map[string][]*clerkRun{}}
 }
 
 func (b *books) paymentsTo(employee int) []payment {
@@ -84,9 +86,18 @@ func (b *books) isPaid(w wage) bool {
 	return slices.ContainsFunc(b.payments, func(p payment) bool { return p.wage == w })
 }
 
-// isUndetectable reports whether a run has what the manual says cannot be detected: a file without ids
-// that has less than half of the lines of another batch.
-func (b *books) isUndetectable(r *clerkRun) bool {
+// revivesBatch reports whether a run goes back to a batch that --again has replaced, in a way that the
+// program does not stop: with --again, or with a file that is both renamed and edited. Neither batch
+// can see the other's payments, so both may then pay a line.
+func (b *books) revivesBatch(r *clerkRun) bool {
+	return r.args[0] == "file-transfer" && slices.ContainsFunc(b.replacedBy[r.batch()], func(later *clerkRun) bool {
+		return r.has("--again") || r.file() != later.file() && !slices.Equal(r.lines, later.lines)
+	})
+}
+
+// isDistantCopy reports whether a run begins a batch without ids that has less than half of the lines
+// of another. The program cannot detect that either.
+func (b *books) isDistantCopy(r *clerkRun) bool {
 	if b.hasIDs || r.args[0] != "file-transfer" || r.has("--again") || len(b.versions[r.batch()]) > 0 {
 		return false
 	}
@@ -104,8 +115,16 @@ func (b *books) isUndetectable(r *clerkRun) bool {
 // begin notes whom the clerk has agreed to pay twice, as far as the stated sum goes.
 func (b *books) begin(t *rapid.T, r *clerkRun) {
 	b.seen["commands"]++
+	if _, isKnown := b.replacedBy[r.batch()]; !isKnown {
+		b.replacedBy[r.batch()] = nil
+	}
 	if !r.has("--again") {
 		return
+	}
+	for batch := range b.replacedBy {
+		if batch != r.batch() {
+			b.replacedBy[batch] = append(b.replacedBy[batch], r)
+		}
 	}
 	var employees []int
 	twice := 0
