@@ -79,7 +79,7 @@ const (
 // clerk is the user of one payroll.
 type clerk struct {
 	*books
-	bank    *clitest.MemBank
+	servers *clitest.MemServers
 	started time.Time
 	format  string // each has advice of its own
 

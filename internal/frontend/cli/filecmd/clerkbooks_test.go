@@ -3,6 +3,7 @@ package filecmd_test
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"testing/synctest"
 	"time"
 
@@ -10,7 +11,6 @@ import (
 	"pgregory.net/rapid"
 
 	"raftbank/client"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/lab/fixtures/clitest"
 )
@@ -61,7 +61,7 @@ const (
 //   - After exit code 2, no money has moved.
 //   - An undo takes back only payments that are lines of its file.
 type books struct {
-	servers  *clitest.MemServers
+	bank     *clitest.MemBank
 	accounts map[wage]client.Account
 	hasIDs   bool
 	seen     map[string]int
@@ -150,7 +150,7 @@ func (b *books) record(t *rapid.T, r *clerkRun) {
 	synctest.Wait()
 	for employee := 1; employee <= b.lastEmployee(); employee++ {
 		for _, bank := range []string{"a", "b"} {
-			balance := b.balance(wage{employee: employee, bank: bank})
+			balance := b.balance(t, wage{employee: employee, bank: bank})
 			b.reconcile(t, r, wage{employee, bank, raisedCents}, balance/raisedCents)
 			b.reconcile(t, r, wage{employee, bank, usualCents}, balance%raisedCents/usualCents)
 		}
@@ -164,15 +164,15 @@ func (b *books) lastEmployee() (last int) {
 	return last
 }
 
-// balance reads the ledger itself, because a request could decide a transfer that is in doubt.
-func (b *books) balance(account wage) int {
+// balance is a strong read, so it includes a transfer for which every cluster has voted.
+func (b *books) balance(t *rapid.T, account wage) int {
 	number, exists := b.accounts[account]
 	if !exists {
 		return 0
 	}
-	home, _ := b.servers.Bank.Topology.ShardOf(shard.Account(number))
-	a, _ := b.servers.Bank.State(home).Account(shard.Account(number))
-	return int(a.CreditsPosted.Lo - a.DebitsPosted.Lo)
+	cents, err := strconv.Atoi(b.bank.BalanceOf(t, number))
+	require.NoError(t, err)
+	return cents
 }
 
 // reconcile makes the books have as many payments of a line as the ledger has.
