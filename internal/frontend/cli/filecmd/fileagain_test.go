@@ -188,3 +188,19 @@ func TestRunPrintsWhatItPaid(t *testing.T) {
 		}
 	}
 }
+
+// The bank has only a refusal under such a line's first id.
+func TestSumPaidTwiceIncludesAChangedLineThatARetryPaid(t *testing.T) {
+	const text = "id,from,to,amount\nwage-1,@world,ana:eur,"
+	file := clitest.NewFile(t, "wages.csv", text+"1.00\n")
+	command := "file-transfer '" + file + "' --batch may"
+	c := clitest.NewBank(t)
+	clitest.RunSteps(t, c, []clitest.Step{
+		{command, exit.Refused, "no account"},
+		{"account open ana:eur --currency EUR", exit.OK, ""},
+		{command + " --retry", exit.OK, "1.00 EUR"},
+	})
+
+	require.NoError(t, os.WriteFile(file, []byte(text+"2.00\n"), 0o600))
+	clitest.RunSteps(t, c, []clitest.Step{{command, exit.Usage, "may pay up to 2.00 EUR a second time"}})
+}

@@ -168,6 +168,7 @@ func (r *Run) applyRetried(ctx context.Context, lines []refusedChain) error {
 			r.applyPaid(ctx, p.line, p.chain)
 		} else {
 			r.noteChanged(p.line, paid)
+			r.plan.exposure.vague = true // notePaid sees only the refusal of its first id
 		}
 	}
 	return nil
