@@ -166,7 +166,7 @@ func TestCommonMistakesAreExplained(t *testing.T) {
 		{"account import " + file("gone.csv", "zed:eur,EUR,5\n99999,,7\n"), 2, "line 2: account 99999 does not exist: this bank holds"},
 		{"account import " + file("state.csv", "zed:eur,EUR,5,,closd\n"), 2, "invalid state \"closd\": must be one of open, no_debits, no_credits, frozen, closed. Nothing was sent"},
 		{"account import " + file("closed.csv", "zed:eur,EUR,5,,closed\n"), 2, "zed:eur is closed but has a balance of 5: a closed account must have a zero balance. Nothing was sent"},
-		{"account import " + file("name.csv", "zed:eur,EUR,5\nZED,EUR,5\n"), 2, "names have no capital letters; write zed. Nothing was sent"},
+		{"account import " + file("name.csv", "zed:eur,EUR,5\nZED,EUR,5\n"), 2, "names have no capital letters; write \"zed\". Nothing was sent"},
 		{"account import " + file("currency.csv", "7,EUR,5\n"), 2, "account 7 uses the bank's unnamed currency, not EUR. Nothing was sent"},
 		{"balance zed:eur", 3, "there is no account zed:eur"},
 		{"account list --owner ann --limit 1 -o table", 0, "ann:eur"},

@@ -117,7 +117,7 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 	rejected := filepath.Join(dir, "rejected.xlsx")
 	payments := clitest.NewFile(t, "pay.csv", "from,to,amount,reference,id\nann:eur,bob:eur,1.00,paid,a\nann:eur,bob:eur,1234.50,\"-5, or \"\"more\"\"\",007\n")
 	clitest.MustRun(t, c, "file-transfer", payments, "--rejected", rejected, "--fail-on-abort=false")
-	const want = `ann:eur|bob:eur|1234.50|EUR|-5, or "more"||007|insufficient_funds`
+	const want = `ann:eur|bob:eur|1,234.50|EUR|-5, or "more"||007|insufficient_funds`
 	if rows := sheetOf(t, contentOf(t, rejected)); len(rows) != 2 || !strings.Contains(strings.Join(rows[1], "|"), want) {
 		t.Errorf("the report has %q; want one row with %q", rows, want)
 	}

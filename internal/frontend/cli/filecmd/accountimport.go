@@ -165,7 +165,7 @@ func importAccounts(ctx context.Context, a *app.App, t tableArgs, contra bool) e
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	defer done()
-	k := &importCheck{app: a, book: book, contra: contra, calendar: payrun.NewCalendar(c), imported: bank.New(c, nil).Import(tokenHolder(a, c), a.Topology.OpeningBalance)}
+	k := &importCheck{app: a, book: book, contra: contra || book.WorldIsNegative, calendar: payrun.NewCalendar(c), imported: bank.New(c, nil).Import(tokenHolder(a, c), a.Topology.OpeningBalance)}
 	if err := checkBook(ctx, a, &t, k, &v); err != nil {
 		return a.Answer(&v, &v.Error, err, nil)
 	}

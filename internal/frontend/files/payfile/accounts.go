@@ -32,6 +32,9 @@ type Account struct {
 
 // Accounts is a file of accounts that has been read.
 type Accounts struct {
+	// WorldIsNegative says that a line gives @world a negative balance, as raftbank's exports do. Such a
+	// file writes debits with a minus.
+	WorldIsNegative bool
 	Summary
 	HasBalances bool // false for a list of accounts without that column, whose balances read as 0
 
@@ -59,6 +62,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 		if at(cells, t.layout.index[roleName]).text == "@world" {
 			if balance, err := t.amount(cells, roleBalance); err == nil {
 				t.totals.add(balance)
+				f.WorldIsNegative = f.WorldIsNegative || balance.Negative()
 			}
 			return nil
 		}
