@@ -14,8 +14,19 @@ type Undo struct {
 	Reference string
 }
 
-// FailedUndo is the record of an Undo that has left its line paid. A corrected file has other ids
-// and amounts, so it finds the record by the line's accounts and reference.
+// Forms returns the undos under which a line with an id, or "", is recorded and searched for: one with
+// its reference, and one with the id in place of that.
+func (u Undo) Forms(id string) []Undo {
+	if id == "" {
+		return []Undo{u}
+	}
+	byID := u
+	byID.Reference = "\x00id\x00" + LineKey(id)
+	return []Undo{u, byID}
+}
+
+// FailedUndo is the record of an Undo that has left its line paid. A corrected file has other keys
+// and amounts, so it finds the record by the line's accounts and its reference or id; see Undo.Forms.
 //
 // It consists of markers, as FileMarkers does. The records of a day with the same accounts and
 // reference form a list. Each has a marker that takes its place, one for its payment, and one that

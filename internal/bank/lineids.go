@@ -11,12 +11,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/big"
 	"slices"
 	"strings"
 
 	"raftbank/api"
 	"raftbank/client"
+	"raftbank/internal/client/ownership"
 )
 
 // LineKey returns a line's id in a form that survives a spreadsheet, which saves 007 as 7.
@@ -31,21 +33,88 @@ func asNumber(id string) (*big.Int, bool) {
 	return new(big.Int).SetString(strings.TrimSuffix(id, ".0"), 10)
 }
 
-// Line returns the latest attempt to pay the line with an id, or nil if there is none. Its outcome is
-// empty while it is undecided. It needs every cluster.
+// IsRowNumber reports whether an id is only a number, and so names no line on its own.
+func IsRowNumber(id string) bool {
+	_, number := asNumber(id)
+	return number
+}
+
+// LineIDKey is the key of the metadata that has a line's id.
+const LineIDKey = "line_id"
+
+// Line returns the newest payment of a line with an id, or else the latest attempt to pay one, or nil.
+// Its outcome is empty while it is undecided. It needs every cluster.
 func (f Files) Line(ctx context.Context, id string) (*client.Result, error) {
+	lines, err := f.lines(ctx, id)
+	if err != nil || len(lines) == 0 {
+		return nil, err
+	}
+	return &lines[0], nil
+}
+
+// lines returns what all batches have sent under an id: first the payments, newest first, then the
+// undecided transfers, and then refusals. A transfer may have only its key and accounts. After an
+// error, the list is incomplete.
+func (f Files) lines(ctx context.Context, id string) ([]client.Result, error) {
 	chains, err := f.Follow(ctx, []Attempt{{First: FileID(LineKey(id))}})
 	if err != nil {
 		return nil, err
 	}
-	return cmp.Or(chains[0].Sent, chains[0].Refusal), nil
+	shared := cmp.Or(chains[0].Sent, chains[0].Refusal)
+	seen, err := f.markedAt(ctx, []client.ID{SeenMarker(LineKey(id))})
+	if err != nil || shared == nil && seen[0].IsZero() {
+		return nil, err
+	}
+	// A batch with ids of its own derives its keys from its name, so only a search finds them.
+	lines, err := f.searchLines(ctx, id, false)
+	if err == nil && len(lines) == 0 && shared == nil {
+		lines, err = f.searchLines(ctx, id, true)
+	}
+	if shared != nil {
+		lines = append(lines, *shared)
+	}
+	if err != nil {
+		return lines, err
+	}
+	if len(lines) == 0 { // it is unsent, was erased, had no account, or was sent by release 0.11.0
+		return nil, &client.Error{Code: client.CodeRefused, Message: fmt.Sprintf(
+			"a batch that ran with --again has a line with the id %s, but no transfer stores that id. To see its outcome, run that batch with --dry-run", id)}
+	}
+	rank := map[client.Outcome]int{client.Committed: -1, client.Aborted: 1}
+	slices.SortStableFunc(lines, func(a, b client.Result) int { return cmp.Compare(rank[a.Outcome], rank[b.Outcome]) })
+	return lines, nil
+}
+
+// searchLines returns the lines that store an id, newest first. declined is as in client.SearchQuery.
+func (f Files) searchLines(ctx context.Context, id string, declined bool) (lines []client.Result, err error) {
+	q := client.SearchQuery{Metadata: map[string]string{LineIDKey: id}, Declined: declined}
+	for {
+		page, err := f.bank.client.Search(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range page.Transfers {
+			isSingle := t.Note.ID != "" || !t.RefundOf.IsZero() || t.Actor.By == ownership.ActorName // anyone can set metadata
+			if isSingle || len(t.Parts) != 1 {
+				continue
+			}
+			line := client.Result{Transfer: client.Transfer{ID: t.Key, From: t.Parts[0].From, To: t.Parts[0].To}}
+			if t.Outcome != client.Undecided {
+				line.Outcome = t.Outcome
+			}
+			lines = append(lines, line)
+		}
+		if page.Next == "" {
+			return lines, nil
+		}
+		q.Cursor = page.Next
+	}
 }
 
 // lineInstead returns the key of the line that an id names, or zero. Call it if no single transfer
 // was sent under the id. blocked says that the id is cancelled, which a refused line does not change.
 func (f Files) lineInstead(ctx context.Context, id string, blocked bool) (client.ID, error) {
-	_, number := asNumber(id)
-	if number || f.who.needBankWide(rightRead) != nil {
+	if IsRowNumber(id) || f.who.needBankWide(rightRead) != nil {
 		return client.ID{}, nil
 	}
 	line, err := f.Line(ctx, id)
@@ -59,19 +128,21 @@ func (f Files) lineInstead(ctx context.Context, id string, blocked bool) (client
 // unless it is unused and a file has paid, or is paying, the same id between the same accounts. Under
 // that line's key, the bank treats the payment like any other repeat. After an error, it is id.Key.
 func (f Files) PaymentKey(ctx context.Context, id ID, from, to string) (client.ID, error) {
-	line, err := f.Line(ctx, id.Text)
-	if line == nil || line.Outcome == client.Aborted {
-		return id.Key, err
+	lines, incomplete := f.lines(ctx, id.Text)
+	if len(lines) == 0 || lines[0].Outcome == client.Aborted {
+		return id.Key, incomplete
 	}
 	own, err := f.transfers().Probe(ctx, id.Key)
 	if err != nil || own[0].Other != nil {
 		return id.Key, err
 	}
 	accounts, _, err := f.FindEach(ctx, []string{from, to})
-	if !slices.Equal(accounts, []client.Account{line.Transfer.From, line.Transfer.To}) {
-		return id.Key, err
+	for _, line := range lines {
+		if line.Outcome != client.Aborted && slices.Equal(accounts, []client.Account{line.Transfer.From, line.Transfer.To}) {
+			return line.Transfer.ID, nil
+		}
 	}
-	return line.Transfer.ID, nil
+	return id.Key, cmp.Or(err, incomplete)
 }
 
 // ResolveID is Resolve for an id that may name a line. The result has the key that it is about.

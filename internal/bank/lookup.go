@@ -104,5 +104,7 @@ func (b *Bank) EraseText(ctx context.Context, who Caller, id string) (Payment, e
 	if err != nil {
 		return Payment{}, err
 	}
-	return b.Payment(ctx, who, id)
+	p, err := b.Payment(ctx, who, t.Key.String()) // the id of a line may have been erased too
+	p.ID = id
+	return p, err
 }

@@ -332,7 +332,7 @@ func (k *clerk) drawRival(t *rapid.T, r *clerkRun) command {
 func (k *clerk) now() time.Time { return clitest.BankTime.Add(time.Since(k.started)) }
 
 // commandWithSum matches a command at the end of a line, and any sum that the line says it pays twice.
-var commandWithSum = regexp.MustCompile(`(?m)^(?:.* ([\d,]+)\.00 EUR a second time)?.*(?::|^) +raftbank (.*)$`)
+var commandWithSum = regexp.MustCompile(`(?m)^(?:.* ([\d,]+)\.00 EUR (?:a second time|and repeats))?.*(?::|^) +raftbank (.*)$`)
 
 func (k *clerk) readAdvice(t *rapid.T, out string) {
 	for _, match := range commandWithSum.FindAllStringSubmatch(out, -1) {

@@ -48,6 +48,7 @@ type office struct {
 func newOffice(t *testing.T) *office {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
+	clitest.AddSearch(t, served)
 	served.RaiseTo(ledger.Level)
 	o := &office{Backend: clitest.StaysOpen{Backend: clitest.ClientOf(t, served)}, t: t, served: served}
 	o.want("account import", "book.csv", "name,currency,balance\nshop:eur,EUR,1000\nana:eur,EUR,0\nben:eur,EUR,0\n", exit.OK)

@@ -53,10 +53,11 @@ func undoExceptAna(d desk, file string) string {
 func TestLineThatIsStillPaidStopsACorrectedFile(t *testing.T) {
 	const again = "--batch corrected --again"
 	for name, c := range map[string]struct{ paid, header, ana, ben, flags string }{
-		"ids":          {decemberWages, "id,to,amount,reference\n", "2026-12-ana,ana:eur,18,December\n", "2026-12-ben,ben:eur,26,December\n", again},
-		"new ids":      {decemberWages, "id,to,amount,reference\n", "a,ana:eur,18,December\n", "b,ben:eur,26,December\n", ""},
-		"positions":    {"to,amount\nana:eur,20\nben:eur,21\n", "to,amount\n", "ana:eur,18\n", "ben:eur,26\n", again},
-		"without flag": {"to,amount\nana:eur,20\nben:eur,21\n", "to,amount\n", "ana:eur,18\n", "ben:eur,26\n", ""},
+		"ids":           {decemberWages, "id,to,amount,reference\n", "2026-12-ana,ana:eur,18,December\n", "2026-12-ben,ben:eur,26,December\n", again},
+		"new ids":       {decemberWages, "id,to,amount,reference\n", "a,ana:eur,18,December\n", "b,ben:eur,26,December\n", ""},
+		"new reference": {decemberWages, "id,to,amount,reference\n", "2026-12-ana,ana:eur,18,Wages\n", "2026-12-ben,ben:eur,26,Wages\n", again},
+		"positions":     {"to,amount\nana:eur,20\nben:eur,21\n", "to,amount\n", "ana:eur,18\n", "ben:eur,26\n", again},
+		"without flag":  {"to,amount\nana:eur,20\nben:eur,21\n", "to,amount\n", "ana:eur,18\n", "ben:eur,26\n", ""},
 	} {
 		corrected := c.header + c.ana + c.ben
 		t.Run(name+", delete the line", func(t *testing.T) {
@@ -87,7 +88,7 @@ func TestLineThatIsStillPaidStopsACorrectedFile(t *testing.T) {
 func TestLineThatIsStillPaidDoesNotStopNewPayments(t *testing.T) {
 	d := newDesk(t)
 	undoExceptAna(d, decemberWages)
-	d.pay("wages.csv", strings.ReplaceAll(decemberWages, "December", "January"), "--batch jan --again", exit.OK)
+	d.pay("wages.csv", strings.NewReplacer("December", "January", "2026-12-ana", "2027-01-ana").Replace(decemberWages), "--batch jan --again", exit.OK)
 	d.wantPaid(35, 21)
 
 	// Without references, new ids are new payments.

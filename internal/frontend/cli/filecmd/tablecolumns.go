@@ -90,8 +90,15 @@ func columnsFlags(choices []string) string {
 	return strings.Join(lists, " ")
 }
 
-// showIgnored prints the count and the sum for each value of the ignored columns, and returns them for
-// the summary. With --strict, the user has decided about every column, so it shows only statuses.
+// groupsLines reports whether a column is a status, or has the same value in several lines and may be
+// a kind of line. The sums of other columns would only repeat the file.
+func groupsLines(c *payfile.Category, values []report.IgnoredValue) bool {
+	isRepeated := func(v report.IgnoredValue) bool { return v.Lines > 1 }
+	return c.Status || !c.Harmless && slices.ContainsFunc(values, isRepeated)
+}
+
+// showIgnored returns the count and the sum for each value of the ignored columns, and prints those
+// that group lines. With --strict, the user has decided about every column, so only statuses count.
 func (t *tableArgs) showIgnored(warnings fileWarnings, b payrun.Breakdown, thing string) (all []report.IgnoredValue) {
 	a := warnings.app
 	for i, c := range b.Columns() {
@@ -111,7 +118,7 @@ func (t *tableArgs) showIgnored(warnings fileWarnings, b payrun.Breakdown, thing
 		if c.Marked {
 			warnings.add(report.WarnMarked, fmt.Sprintf("--columns ignores %s, so all of these count: %s. Delete the lines that must not count",
 				columnName(c.Column), strings.Join(sums, "; ")))
-		} else if !a.Format.IsJSON() {
+		} else if !a.Format.IsJSON() && groupsLines(&c, values) {
 			a.Notef("%s: %s is ignored, so all of these count:", t.File, columnName(c.Column))
 			for _, sum := range sums {
 				a.Notef("  %s", sum)

@@ -207,8 +207,13 @@ func TestIgnoredValuesAreAddedUp(t *testing.T) {
 	b.Want(exit.OK, line+" --dry-run", sums)
 	b.Want(exit.OK, line+" --dry-run -o jsonl", `{"column":"C","header":"kind","value":"clawback","currency":"EUR","lines":1,"amount":"200"}]`)
 	b.Want(exit.OK, line, sums, "total 14 0")
-	b.Want(exit.OK, "file-transfer --batch plain "+b.File("@world,a:eur,3.00,rent"), `"rent": 3.00 EUR in 1 transfer`)
-	b.Want(exit.OK, "account import "+b.File("name,currency,balance,remarks\nc:eur,EUR,1.00,dormant\nd:eur,EUR,2.50,dormant"), `"dormant": 3.50 EUR in 2 accounts`)
+	b.Want(exit.OK, "file-transfer --batch plain "+b.File("@world,a:eur,3.00,rent\n@world,a:eur,1.00,rent"), `"rent": 4.00 EUR in 2 transfers`)
+	b.Want(exit.OK, "account import --columns ignore=D "+b.File("name,currency,balance,activity\nc:eur,EUR,1.00,dormant\nd:eur,EUR,2.50,dormant"), `"dormant": 3.50 EUR in 2 accounts`)
+}
+
+func TestIgnoredValuesThatGroupNothingAreNotShown(t *testing.T) {
+	const file = "to,amount,department,ticket,status\nana:eur,1,Sales,t1,open\nben:eur,2,Sales,t2,due\n"
+	newOffice(t).want(fromShop+"--columns ignore=ticket,ignore=status", "a.csv", file, exit.OK, `!"Sales"`, `!"t1"`, `"due": 2.00 EUR in 1 transfer`)
 }
 
 func TestFilesSavedInOtherWaysReadAlike(t *testing.T) {

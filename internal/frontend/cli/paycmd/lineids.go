@@ -4,7 +4,7 @@ package paycmd
 
 import (
 	"context"
-	"strings"
+	"errors"
 	"time"
 
 	"raftbank/client"
@@ -17,8 +17,8 @@ import (
 const (
 	lineIDHelp = "ID can also be the id of a line of a payment file, unless it is a number.\n\n"
 	sentByFile = "a file has sent a line with the id %s, as transfer %s"
-	// numberedLineWait bounds a look-up that only adds a warning to an answer.
-	numberedLineWait = time.Second
+	// remarkWait bounds a look-up that only adds a remark to an answer.
+	remarkWait = time.Second
 )
 
 // mayBeLineID adds advice to the error of an invalid id, since a file's ids can be any text.
@@ -49,20 +49,44 @@ func tellUnchecked(a *app.App, r *client.Result, unchecked error) {
 	}
 }
 
-// tellLine says so if the result of resolve or cancel is that of a line. A number names no line, so a
-// paid line with that id gets only a warning.
-func tellLine(ctx context.Context, a *app.App, c app.Backend, id bank.ID, r *client.Result) {
+// tellLine says so if the result of resolve or cancel is that of a line, or if a line has the id
+// that was cancelled. It reports whether it did. A number names no line, so a paid one gets a warning.
+func tellLine(ctx context.Context, a *app.App, c app.Backend, id bank.ID, r *client.Result) bool {
 	if r.Transfer.ID != id.Key {
 		a.Notef(sentByFile, id.Text, r.Transfer.ID)
-		return
+		return true
 	}
-	if r.Outcome != client.Aborted || r.Transfer.From != 0 || strings.Trim(id.Text, "0123456789") != "" {
-		return
+	if r.Outcome != client.Aborted || r.Transfer.From != 0 {
+		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, numberedLineWait)
-	defer cancel()
-	line, _ := bank.New(c, nil).Files(app.Operator).Line(ctx, id.Text)
-	if line != nil && line.Outcome != client.Aborted {
+	line := lineIfKnown(ctx, c, id.Text)
+	switch {
+	case line == nil:
+		return false
+	case line.Outcome == client.Aborted:
+		a.Notef(sentByFile+", which was refused. --retry will not pay it", id.Text, line.Transfer.ID)
+	default:
 		a.Tellf("warning: "+sentByFile+", which is not affected", id.Text, line.Transfer.ID)
 	}
+	return true
+}
+
+// adviseLineKey adds the key of a paid line to the error of a refund that has named it by its id.
+func adviseLineKey(ctx context.Context, c app.Backend, id string, err error) error {
+	if !errors.Is(err, client.ErrNoPayment) {
+		return err
+	}
+	line := lineIfKnown(ctx, c, id)
+	if line == nil || line.Outcome != client.Committed {
+		return err
+	}
+	return exit.From(err).Hint(sentByFile+". To pay that back, give this key instead of the id", id, line.Transfer.ID)
+}
+
+// lineIfKnown is bank.Files.Line for a remark on an answer. It returns nil if the look-up fails.
+func lineIfKnown(ctx context.Context, c app.Backend, id string) *client.Result {
+	ctx, cancel := context.WithTimeout(ctx, remarkWait)
+	defer cancel()
+	line, _ := bank.New(c, nil).Files(app.Operator).Line(ctx, id)
+	return line
 }

@@ -132,7 +132,7 @@ func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string
 	if o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
-	return printUnsent(a, v, p.Result, unsent(err, o.id, "resolve"))
+	return printUnsent(a, v, p.Result, unsent(adviseLineKey(ctx, c, payment, err), o.id, "resolve"))
 }
 
 // companyAdvice returns the advice for a refund that left out the payment's company parts, which

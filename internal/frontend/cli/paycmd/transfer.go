@@ -239,12 +239,13 @@ func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers
 		var r client.Result
 		hold := ""
 		retried := false
+		isLine := false
 		r, err = app.Ask(ctx, a, func(c app.Backend) (client.Result, error) {
 			r, err := do(app.TransfersOf(c), ctx, bank.ID{Text: word, Key: id})
 			if r.Outcome != "" && r.Outcome != client.NotFound {
 				t = PaymentOf(ctx, a, c, r, "")
 				t.SentID = sentID(word, r.Transfer.ID)
-				tellLine(ctx, a, c, bank.ID{Text: word, Key: id}, &r)
+				isLine = tellLine(ctx, a, c, bank.ID{Text: word, Key: id}, &r)
 			}
 			if r.Outcome == client.Aborted && tellRetry(ctx, a, c, r.Transfer.ID) {
 				retried = true
@@ -270,7 +271,7 @@ func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers
 			}
 			if hold != "" {
 				a.Notef("a hold also has the id %s and is not affected; to release it, run: raftbank hold release %s", word, cmdline.Word(word))
-			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted && !retried {
+			} else if _, text := client.ParseID(word); text != nil && r.Transfer.From == 0 && r.Outcome == client.Aborted && !retried && !isLine {
 				a.Notef("no transfer with the id %s was found. A transfer sent with an owner-restricted token has a different id: use the key shown in the statement", word)
 			}
 			return printTransfer(a, t)

@@ -23,6 +23,8 @@ type Category struct {
 	Status bool
 	// Marked is set if Options.Columns ignores the column, and it has a value such as "cancelled".
 	Marked bool
+	// Harmless is set if the header shows that the column only describes a line.
+	Harmless bool
 
 	index   int // the index of the column
 	skipped bool
@@ -96,6 +98,7 @@ func (t *table) newCategory(i int) Category {
 	if i < len(columns) {
 		c.Header = columns[i].text
 		c.Status = t.kind == paymentKind && columns[i].is(statusHeader) && columns[i].name != "state"
+		c.Harmless = columns[i].harmless && columns[i].text != ""
 		c.skipped = columns[i].role != roleNone || columns[i].exported
 	} else {
 		c.skipped = columns[len(columns)-1].role == roleReference && t.hides == nil // in a text file, extra cells continue the reference

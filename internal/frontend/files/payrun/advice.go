@@ -94,6 +94,9 @@ func (r *Run) paidTwice() string {
 	for _, t := range totals.List() {
 		sums = append(sums, r.host.Money(t.Amount, client.Currency(t.Currency)))
 	}
+	if r.plan.doubts.undone.reversed != 0 { // the run does not know how much is still paid
+		return fmt.Sprintf(", which pays %s and repeats any payment that has not been reversed", strings.Join(sums, " and "))
+	}
 	return fmt.Sprintf(", which %s %s a second time", pays, strings.Join(sums, " and "))
 }
 

@@ -6,12 +6,10 @@ package payrun
 import (
 	"maps"
 
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/human"
 )
-
-// lineIDKey is the key of the metadata that has a line's id, so that a search finds it.
-const lineIDKey = "line_id"
 
 // noteLineID adds the line's id to its metadata, unless the note has it already or has no room for it.
 func (p *line) noteLineID() {
@@ -19,7 +17,7 @@ func (p *line) noteLineID() {
 	if p.ID == "" || note.ID != "" {
 		return
 	}
-	note.Metadata = map[string]string{lineIDKey: p.ID}
+	note.Metadata = map[string]string{bank.LineIDKey: p.ID}
 	maps.Copy(note.Metadata, p.transfer.Note.Metadata)
 	if note.Check() == nil {
 		p.transfer.Note = note

@@ -355,7 +355,7 @@ func (p *line) append(r spool.Record) spool.Record {
 	if !p.attempt.First.IsZero() {
 		r = r.Text(string(p.attempt.First[:])).Uint(uint64(p.attempt.Number)).Text(p.bar)
 	}
-	r = r.Bool(t.Note.Metadata[lineIDKey] != "") // an unfinished line of an earlier release goes on without
+	r = r.Bool(t.Note.Metadata[bank.LineIDKey] != "") // an unfinished line of an earlier release goes on without
 	r = r.Bool(!p.finishedAt.IsZero())
 	if !p.finishedAt.IsZero() {
 		r = r.Uint(uint64(p.finishedAt.UnixNano()))

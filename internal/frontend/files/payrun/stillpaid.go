@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/human"
@@ -19,14 +18,19 @@ func (r *Run) findStillPaid(ctx context.Context, lines []*line) error {
 	if !r.guardsCopies() || r.continues() {
 		return nil
 	}
-	undos := make([]bank.Undo, len(lines))
-	for i, p := range lines {
-		undos[i] = bank.Undo{From: p.transfer.From, To: p.transfer.To, Reference: p.Reference}
+	var undos []bank.Undo
+	var asked []*line
+	for _, p := range lines {
+		line := bank.Undo{From: p.transfer.From, To: p.transfer.To, Reference: p.Reference}
+		for _, u := range line.Forms(p.ID) {
+			undos = append(undos, u)
+			asked = append(asked, p)
+		}
 	}
 	records, err := r.bank.files.FailedUndos(ctx, undos, r.o.Now())
 	noted := map[*line]bool{}
 	for _, u := range records {
-		p := lines[u.Index]
+		p := asked[u.Index]
 		// Without a reference, a new id is all that can show a new payment.
 		isNew := r.numbering == byFileID && p.Reference == ""
 		if isNew || noted[p] || r.skips(p) {
@@ -49,18 +53,18 @@ func (r *Run) checkStillPaid() error {
 	return exit.Usagef("%s has %s that an undone batch has left paid; nothing was sent", r.o.Name, human.Plural(lines.Count, "line")).Steps(
 		"to pay the other lines, delete the listed ones, and transfer any difference by hand",
 		"to pay the whole file, first repeat the undo of that batch until it has reversed those payments",
-		"if a listed line is a new payment, give it a reference that the undone one did not have")
+		"if a listed line is a new payment, give it a reference, and an id if it has one, that the undone one did not have")
 }
 
-func (p *payment) undo() bank.Undo {
-	return bank.Undo{Payment: p.Key, From: p.From, To: p.To, Reference: p.reference}
+func (p *payment) undos() []bank.Undo {
+	return bank.Undo{Payment: p.Key, From: p.From, To: p.To, Reference: p.reference}.Forms(p.lineID)
 }
 
 // findFailedUndos notes the records that earlier reversals have opened for some payments.
 func (v *Reversal) findFailedUndos(ctx context.Context, payments []*payment) error {
-	undos := make([]bank.Undo, len(payments))
-	for i, p := range payments {
-		undos[i] = p.undo()
+	var undos []bank.Undo
+	for _, p := range payments {
+		undos = append(undos, p.undos()...)
 	}
 	records, err := v.bank.files.FailedUndos(ctx, undos, v.o.Now())
 	for _, u := range records {
@@ -77,19 +81,21 @@ func (v *Reversal) recordFailedUndos(ctx context.Context) error {
 	if v.run.isTrial() || v.o.GlobalIDs {
 		return nil
 	}
-	left := map[client.ID]bank.Undo{}
+	left := map[bank.Undo]bool{}
 	for f, err := range v.open.All() {
 		if err != nil {
 			return err
 		}
 		p := parsePayment(f)
-		left[p.Key] = p.undo()
+		for _, u := range p.undos() {
+			left[u] = true
+		}
 	}
-	reversed := slices.DeleteFunc(v.failedBefore, func(u bank.FailedUndo) bool { return left[u.Payment] == u.Undo })
+	reversed := slices.DeleteFunc(v.failedBefore, func(u bank.FailedUndo) bool { return left[u.Undo] })
 	if err := v.run.markEach(ctx, reversed, v.bank.files.CloseFailedUndo); err != nil {
 		return err
 	}
-	return v.run.markEach(ctx, slices.Collect(maps.Values(left)), func(ctx context.Context, u bank.Undo) error {
+	return v.run.markEach(ctx, slices.Collect(maps.Keys(left)), func(ctx context.Context, u bank.Undo) error {
 		return v.bank.files.RecordFailedUndo(ctx, u, v.o.Now())
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -17,7 +18,7 @@ import (
 
 // findUsedIDs examines a window's lines, once they have been looked up.
 func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Known) error {
-	if !r.numbering.isShared() {
+	if !r.numbering.usesColumn() {
 		return nil
 	}
 	var unused, early, paid []*line
@@ -30,7 +31,7 @@ func (r *Run) findUsedIDs(ctx context.Context, lines []*line, known []client.Kno
 		switch {
 		case !bank.IsUsed(known[i]) && p.attempt.Number == 0, p.isAttempt() && !p.isPaid() && !r.marked.IsZero():
 			unused = append(unused, p)
-		case r.numbering == byGlobalID: // such a batch skips what others have paid
+		case r.numbering != byFileID: // such a batch skips what others have paid, or shares no ids
 		case r.marked.IsZero():
 			r.noteUsed(p, use)
 			if use.Outcome == client.Committed {
@@ -115,6 +116,9 @@ func (r *Run) cancel(ctx context.Context, id client.ID) error {
 // findUsedOtherwise finds the lines that were sent with --global-ids if this run lacks that flag, or the
 // other way round. The accounts must agree, because `transfer --id 1` says nothing about a file's row 1.
 // It also finds the lines whose bank-wide ids were cancelled.
+//
+// A batch with ids of its own is meant to pay used ids again, so what preceded it does not count. A
+// cancellation does, unless the id is a number, which every month's file may have.
 func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
 	if r.o.Again && r.o.GlobalIDs {
 		return nil
@@ -132,15 +136,26 @@ func (r *Run) findUsedOtherwise(ctx context.Context, lines []*line) error {
 		}
 	}
 	known, err := r.bank.transfers.Probe(ctx, ids...)
+	var starts []time.Time
+	if err == nil && r.numbering == byBatchID {
+		starts, err = r.bank.files.StartTimes(ctx, r.batch, bank.BatchIDs, transfersOf(asked))
+	}
+	if err != nil {
+		return err
+	}
 	for i, k := range known {
-		if p := asked[i]; k.Other != nil && k.Other.Transfer.From == p.transfer.From && k.Other.Transfer.To == p.transfer.To {
+		p, at := asked[i], cmp.Or(k.Other, &k.Result).Already
+		precedes := r.numbering == byBatchID && (starts[i].IsZero() || !at.IsZero() && at.Before(starts[i]))
+		switch {
+		case precedes && (k.Other != nil || bank.IsRowNumber(p.ID)):
+		case k.Other != nil && k.Other.Transfer.From == p.transfer.From && k.Other.Transfer.To == p.transfer.To:
 			r.plan.exposure.vague = true
 			r.noteUsed(p, k.Other)
-		} else if k.Result.Reason == client.ReasonCancelled && !r.o.GlobalIDs {
+		case k.Result.Reason == client.ReasonCancelled && !r.o.GlobalIDs:
 			r.plan.cancelled.Add(p.Line, fmt.Sprintf("the id %s was cancelled on %s", human.Quote(p.ID), k.Result.When()))
 		}
 	}
-	return err
+	return nil
 }
 
 // noteUsed adds a line to plan.used. use is what the bank has under its id, unless the line is paid.
