@@ -29,7 +29,7 @@ const (
 	// The pause before a rebuild starts at firstPause, and doubles while failures follow each other
 	// closely.
 	firstPause, longestPause = 100 * time.Millisecond, 5 * time.Minute
-	// closeTime is how long Close waits for a database whose disk has failed.
+	// closeTime is how long Close waits for a database whose disk is slow or has failed.
 	closeTime = 5 * time.Second
 )
 
@@ -78,13 +78,46 @@ func Open(o Options) *Index {
 	return x
 }
 
-// Close closes the database. Rows that were indexed only in memory are read again after Open.
+// Close saves the segments that are in memory, and closes the database. Otherwise their rows would
+// have to be read again after Open, and one damaged block among them would stop the index.
 func (x *Index) Close() {
-	x.stop()
+	defer x.stop()
+	go func() {
+		x.save()
+		x.stop()
+	}()
 	select {
 	case <-x.stopped:
 	case <-time.After(closeTime):
 	}
+}
+
+// save waits until the database has all indexed rows, or cannot be written.
+func (x *Index) save() {
+	for written := x.sealRest(); written != nil; written = x.sealRest() {
+		select {
+		case <-written:
+		case <-x.stopped:
+			return
+		}
+	}
+}
+
+// sealRest hands what is in memory to the writer. It returns a channel that is closed when the index
+// changes, or nil if there is nothing to wait for.
+func (x *Index) sealRest() <-chan struct{} {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.db == nil || x.diskFull.Load() {
+		return nil
+	}
+	if x.open.end.rows > x.open.first {
+		x.seal()
+	}
+	if x.sealed == nil {
+		return nil
+	}
+	return x.changed
 }
 
 // Indexed returns how many rows of the history the index covers.
