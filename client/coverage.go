@@ -23,6 +23,8 @@ const (
 type Coverage struct {
 	Silent []string `json:"silent,omitempty" doc:"Only with allow_partial: clusters that did not respond. Their payments are missing from this response."`
 	Behind []string `json:"behind,omitempty" doc:"Only with allow_partial: clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing."`
+
+	Obstacles Obstacles `json:"-"` // of the clusters in Silent
 }
 
 // Incomplete returns an error that matches ErrUnavailable if payments may be missing, and otherwise
@@ -30,7 +32,7 @@ type Coverage struct {
 func (v Coverage) Incomplete() error {
 	var reasons []string
 	for _, cluster := range v.Silent {
-		reasons = append(reasons, cluster+" did not respond")
+		reasons = append(reasons, v.Obstacles.Explain(cluster, "did not respond"))
 	}
 	for _, cluster := range v.Behind {
 		reasons = append(reasons, cluster+" is behind with its search index or with unfinished transfers")
@@ -38,7 +40,11 @@ func (v Coverage) Incomplete() error {
 	if reasons == nil {
 		return nil
 	}
-	return &Error{Code: CodeUnavailable, Phase: "read", Retryable: true, Message: "the result may be incomplete: " + strings.Join(reasons, "; ")}
+	e := &Error{Code: CodeUnavailable, Phase: "read", Retryable: true, Message: "the result may be incomplete: " + strings.Join(reasons, "; ")}
+	if v.Obstacles.NeedRepair() {
+		e.Cause = CauseDamaged
+	}
+	return e
 }
 
 // check returns the error that accompanies an answer.
@@ -58,7 +64,9 @@ func (v Coverage) check(ctx context.Context, allowPartial bool) error {
 func (v *Coverage) add(cluster shard.ID, behind bool, err error) error {
 	switch {
 	case errors.Is(err, ErrUnavailable):
-		v.Silent, err = append(v.Silent, cluster.String()), nil
+		v.Silent = append(v.Silent, cluster.String())
+		v.Obstacles.add(cluster.String(), err)
+		return nil
 	case behind:
 		v.Behind = append(v.Behind, cluster.String())
 	}

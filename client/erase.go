@@ -36,7 +36,8 @@ type Erasure struct {
 	Accounts []Account
 }
 
-// Erased says what an erasure has covered. It counts operations whether or not they had text.
+// Erased says what an erasure has covered. It counts operations whether or not they had text. After
+// an error, more may have been erased than it says.
 type Erased struct {
 	Unknown         []ID // those of Erasure.IDs that no cluster knows, not even as the hold of a capture
 	Operations      int  // the others of Erasure.IDs, and the operations that name any of the accounts

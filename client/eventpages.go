@@ -19,6 +19,8 @@ type eventPages struct {
 	pages  []*serverapi.Events // in the order of the clusters; nil for one that contributes no events
 	silent []string
 
+	obstacles Obstacles // of the silent clusters
+
 	// next and more are as in Events, provided that every event of the pages can be completed.
 	next string
 	more bool
@@ -32,6 +34,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	round, err := c.askEvents(ctx, q)
 	if err != nil {
 		out.Silent = round.silent
+		out.Obstacles = round.obstacles
 		return out, err
 	}
 	var fetching sync.WaitGroup
@@ -93,6 +96,7 @@ func (c *Client) askEvents(ctx context.Context, q EventQuery) (round eventPages,
 				return round, errs[i]
 			}
 			round.silent = append(round.silent, name)
+			round.obstacles.add(name, e)
 			continue
 		}
 		if p.bank == "" {
@@ -131,7 +135,7 @@ func (r *eventPages) count() (n int) {
 // appendEvents completes and converts the events of a round. The result has them after the earlier
 // events.
 func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *eventPages, q *EventQuery) (out Events, err error) {
-	out = Events{Events: slices.Grow(earlier, round.count()), Silent: round.silent}
+	out = Events{Events: slices.Grow(earlier, round.count()), Silent: round.silent, Obstacles: round.obstacles}
 	p := round.from
 	names := eventNames{c: c}
 	for i, page := range round.pages {

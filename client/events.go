@@ -35,6 +35,8 @@ type Events struct {
 	Resume string
 	// Waiting lists the clusters that answered, but whose next event needs a cluster in Silent.
 	Waiting []EventWait
+	// Obstacles are those of the clusters in Silent.
+	Obstacles Obstacles `json:"-"`
 }
 
 // EventWait says why a working cluster's events are delayed.

@@ -75,6 +75,9 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	if slices.Contains(errs, ErrClosed) {
 		return out, ErrClosed
 	}
+	for i, err := range errs {
+		out.Obstacles.add(clusters[i].Shard.String(), err)
+	}
 	// Treat a cluster that was not awaited as silent. The outcome can depend on it if a late answer
 	// revealed a different transfer under the id.
 	if i := slices.Index(errs, conn.ErrNotAwaited); i >= 0 && failed == nil {

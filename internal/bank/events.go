@@ -46,6 +46,8 @@ type Events struct {
 
 	Waiting []client.EventWait `json:"waiting,omitempty" doc:"Clusters that responded, but whose events are delayed because the next one needs a silent cluster."`
 
+	Obstacles client.Obstacles `json:"-"` // of the clusters in Silent
+
 	// Resume is set only beside client.ErrOtherBank, as in client.Events.
 	Resume string `json:"-"`
 }
@@ -89,7 +91,7 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 		if err != nil {
 			return Events{Resume: e.Resume}, err
 		}
-		page = Events{Next: e.Next, Silent: e.Silent, Waiting: e.Waiting, More: e.More}
+		page = Events{Next: e.Next, Silent: e.Silent, Obstacles: e.Obstacles, Waiting: e.Waiting, More: e.More}
 		if q.AsStored && who.Owner == "" {
 			page.Events = storedEvents(e.Events, q.Limit)
 		} else if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {

@@ -3,6 +3,7 @@ package bank
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"raftbank/client"
@@ -47,5 +48,11 @@ func (b *Bank) addCaptures(ctx context.Context, who Caller, s *Search, holds *Fo
 // MergeCoverage returns the coverage of an answer that is made of two others.
 func MergeCoverage(a, b client.Coverage) client.Coverage {
 	union := func(x, y []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(x, y)))) }
-	return client.Coverage{Silent: union(a.Silent, b.Silent), Behind: union(a.Behind, b.Behind)}
+	merged := client.Coverage{Silent: union(a.Silent, b.Silent), Behind: union(a.Behind, b.Behind)}
+	if len(a.Obstacles)+len(b.Obstacles) > 0 {
+		merged.Obstacles = client.Obstacles{}
+		maps.Copy(merged.Obstacles, a.Obstacles)
+		maps.Copy(merged.Obstacles, b.Obstacles)
+	}
+	return merged
 }

@@ -70,7 +70,7 @@ func hasOperation(ctx context.Context, c Client, key client.ID) (bool, error) {
 			return true, nil
 		case !s.Up:
 			err = &client.Error{Code: client.CodeUnavailable, Phase: "read", Shard: s.Shard, Retryable: true,
-				Message: "cannot look up the hold, because " + s.Cluster + " did not answer"}
+				Message: "cannot look up the hold, because " + r.Obstacles.Explain(s.Cluster, "did not answer")}
 		}
 	}
 	return false, err

@@ -393,4 +393,5 @@ func TestRequestsThatNeedADamagedBlock(t *testing.T) {
 			})
 		}
 	}
+	t.Run("all servers/commands", func(t *testing.T) { withBank(t, 3, testCommandsNameTheDamage) })
 }

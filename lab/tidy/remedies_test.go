@@ -52,6 +52,7 @@ var remedies = map[string]string{
 	"from an existing location of backups": "e2e.TestBackupsOfABankWithLostHistory e2e.TestRepairFromABackup",
 	"which fetches the missing rows":       "e2e.TestRestartRepairsADeletedHistoryFile e2e.TestRepairFromABackup",
 	"no other directory has a usable copy": "e2e.TestRestoreTakesEachBlockFromAnIntactDirectory",
+	"waits there for raftbank repair":      "stack.TestRequestsThatNeedADamagedBlock",
 
 	// A cluster waits for absent servers.
 	"If that is impossible, accept the risk":       "e2e.TestDamagedLastBlock",

@@ -61,6 +61,7 @@ var causes = [...]api.Cause{
 	route.CauseMemoryFull:         api.CauseMemoryFull,
 	route.CauseQuota:              api.CauseQuota,
 	route.CauseDamaged:            api.CauseDamaged,
+	route.CauseNotServing:         api.CauseNotServing,
 }
 
 // Unavailable returns the error, with a hint, for a request that a cluster or a server did not
@@ -191,6 +192,20 @@ func failureDetail(r *session.Result) string {
 // configuration, or it rejects the token. Otherwise it returns nil.
 func AsSetupError(err error) *api.Error {
 	if e := (*api.Error)(nil); errors.As(err, &e) && IsSetupError(e) {
+		return e
+	}
+	return nil
+}
+
+// Obstacle returns err as an *api.Error if a server has said why it cannot answer. It returns nil
+// for mere silence.
+func Obstacle(err error) *api.Error {
+	e, ok := errors.AsType[*api.Error](err)
+	if !ok {
+		return nil
+	}
+	switch e.Cause {
+	case api.CauseDamaged, api.CauseNotServing, api.CauseOverloaded, api.CauseMemoryFull, api.CauseQuota:
 		return e
 	}
 	return nil

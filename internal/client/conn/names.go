@@ -80,7 +80,7 @@ func (c *Conn) explainLookup(r *session.Result) {
 	if r.Decision != txn.DecidedUnavailable || r.Detail == "" {
 		return
 	}
-	if r.Cause != route.CauseNoServer && r.Cause != route.CauseOther {
+	if r.Cause != route.CauseNoServer && r.Cause != route.CauseOther && r.Cause != route.CauseNotServing {
 		return
 	}
 	if cluster := c.Latest().Topology.Cluster(r.Shard); cluster != nil {

@@ -19,7 +19,7 @@ import (
 // Errors: ErrClosed.
 func (in Inspector) Explain(ctx context.Context, id api.ID) (opsapi.Explain, error) {
 	all, err := conn.Survey[opsapi.ServerExplain](ctx, in.View, wire.AdminExplain, serverapi.ExplainQuery{ID: id.String()})
-	out := opsapi.Explain{}
+	out := opsapi.Explain{Obstacles: map[int]string{}}
 	for _, cluster := range all {
 		for _, a := range cluster.Servers {
 			s := a.Value
@@ -28,6 +28,9 @@ func (in Inspector) Explain(ctx context.Context, id api.ID) (opsapi.Explain, err
 					Server: int(a.Server.ID), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(),
 					Role: "unknown", State: "unknown", Entries: []api.Entry{},
 				}
+			}
+			if e := conn.Obstacle(a.Err); e != nil {
+				out.Obstacles[s.Server] = e.Message
 			}
 			out.Servers = append(out.Servers, s)
 		}

@@ -23,6 +23,7 @@ const (
 	CauseOtherBank                // the servers have founded a new bank
 	CauseQuota                    // a cancellation waited for the leader's quota
 	CauseDamaged                  // the request needs a damaged block of the history
+	CauseNotServing               // a server of the cluster has said why it does not take the request
 )
 
 // NotAuthorised begins the messages for CauseUnauthorised.
@@ -76,7 +77,7 @@ func (c *Cluster) Explain() (Cause, string) {
 	case c.busy && c.refusal != "":
 		return CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
 	case c.refusal != "":
-		return CauseOther, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
+		return CauseNotServing, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
 	case pinged > len(c.servers)/2 && (!electing || slices.ContainsFunc(c.servers, (*Server).slow)):
 		return CauseOther, Slow(id)
 	case electing && responding <= len(c.servers)/2:

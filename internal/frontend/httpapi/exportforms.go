@@ -171,7 +171,7 @@ func eventRows(ctx context.Context, e *export, page *bank.Events) (rows []lists.
 		return rows, page.Next
 	}
 	if page.Silent != nil {
-		e.failure = incompleteProblem(ctx, client.Coverage{Silent: page.Silent})
+		e.failure = incompleteProblem(ctx, client.Coverage{Silent: page.Silent, Obstacles: page.Obstacles})
 	}
 	return rows, ""
 }

@@ -13,6 +13,9 @@ type PartialOption struct {
 
 // incompleteProblem returns the problem of a read whose error is due to its coverage.
 func incompleteProblem(ctx context.Context, v client.Coverage) *Problem {
+	if v.Obstacles.NeedRepair() { // the message says what to do
+		return newProblem(codeUnavailable, "%v", v.Incomplete())
+	}
 	if ctx.Value(exportKey{}) != nil {
 		return newProblem(codeUnavailable, "%v; retry later", v.Incomplete())
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/opsapi"
 )
 
 // A rollout or a drain stops the next server once this one is ready. So a server is ready only if
@@ -92,7 +93,7 @@ func (n *node) obstacle() string {
 		return catchingUp
 	}
 	if rows := n.search.rebuildRows(replica); rows > 0 {
-		return fmt.Sprintf("is rebuilding its search index: %d rows remain", rows)
+		return opsapi.SearchRebuild(rows, n.server.Storage())
 	}
 	return ""
 }

@@ -96,6 +96,8 @@ type ExplainEvent struct {
 type Explain struct {
 	Events  []ExplainEvent  `json:"events"`
 	Servers []ServerExplain `json:"servers"`
+	// Obstacles has, by server, the reasons of those that said why they cannot answer.
+	Obstacles map[int]string `json:"-"`
 }
 
 // ReplaceRequest asks for the next step of replacing a server that has lost its data directory.

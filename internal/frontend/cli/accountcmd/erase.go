@@ -74,20 +74,24 @@ func erase(ctx context.Context, a *app.App, words, accounts []string, statementO
 		return app.AccountsOf(c).Erase(ctx, q)
 	})
 	v.Related, v.AccountMetadata = done.Related, done.AccountMetadata
+	complete := err == nil
+	counted := complete || done.Operations > 0 // a later step may have failed
 	if len(accounts) > 0 {
 		v.Erased = done.Operations
-	} else if err == nil {
+	} else if counted {
 		for i, pair := range ids {
-			if slices.Contains(done.Unknown, pair[0]) && slices.Contains(done.Unknown, pair[1]) {
-				err = exit.Errorf(client.CodeRefused, "there is no transfer or hold %s", words[i])
-			} else {
+			if !slices.Contains(done.Unknown, pair[0]) || !slices.Contains(done.Unknown, pair[1]) {
 				v.Erased++
+			} else if complete {
+				err = exit.Errorf(client.CodeRefused, "there is no transfer or hold %s", words[i])
 			}
 		}
 	}
 	return a.Answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format != output.Table {
-			a.Grid(w, "#erased #related", "", [][]string{{fmt.Sprint(v.Erased), fmt.Sprint(v.Related)}})
+			if counted {
+				a.Grid(w, "#erased #related", "", [][]string{{fmt.Sprint(v.Erased), fmt.Sprint(v.Related)}})
+			}
 			return
 		}
 		if v.Erased > 0 || err == nil {

@@ -76,6 +76,7 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 	v := report.Events{Events: []report.Event{}, Next: q.After}
 	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) error {
 		unnamed := false
+		var obstacles client.Obstacles
 		for more := true; more && e.Err == nil; q.After = v.Next {
 			q.Bulk = limit > client.MaxEventPageSize
 			page, err := bank.New(c, nil).AwaitEvents(ctx, app.Operator, bank.EventQuery{EventQuery: q, AsStored: a.Format.IsJSON()})
@@ -94,13 +95,14 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 			printEvents(a, e, page.Events)
 			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
 			v.Waiting = page.Waiting
+			obstacles = page.Obstacles
 			unnamed = unnamed || slices.ContainsFunc(page.Events, func(x bank.Event) bool { return x.Unnamed != nil })
 			more = limit > 0 && page.More
 		}
 		e.EndTable()
 		if !a.Format.IsJSON() && e.Err == nil {
 			if v.Silent != nil {
-				a.Tellf("%s did not answer; those events follow the position below", strings.Join(v.Silent, " and "))
+				a.Tellf("%s; those events follow the position below", describeSilence(v.Silent, obstacles))
 			}
 			for _, wait := range v.Waiting {
 				a.Tellf("%s", wait)
@@ -110,7 +112,7 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 			}
 			a.Notef(positionNote, v.Next)
 		}
-		return app.CoverageError(client.Coverage{Silent: v.Silent})
+		return app.CoverageError(client.Coverage{Silent: v.Silent, Obstacles: obstacles})
 	})
 }
 

@@ -97,6 +97,22 @@ func (f *follower) read(ctx context.Context) (bank.Events, error) {
 }
 
 // print prints a page, and moves the position past it.
+// describeSilence says why the events of some clusters are missing.
+func describeSilence(silent []string, obstacles client.Obstacles) string {
+	var reasons, unexplained []string
+	for _, cluster := range silent {
+		if e := obstacles[cluster]; e != nil {
+			reasons = append(reasons, e.Message)
+		} else {
+			unexplained = append(unexplained, cluster)
+		}
+	}
+	if unexplained != nil {
+		reasons = append(reasons, strings.Join(unexplained, " and ")+" did not answer")
+	}
+	return strings.Join(reasons, "; ")
+}
+
 func (f *follower) print(page bank.Events) error {
 	if err := f.printer.print(page); err != nil {
 		return err
@@ -105,7 +121,7 @@ func (f *follower) print(page bank.Events) error {
 
 	var troubles []string
 	if page.Silent != nil {
-		troubles = append(troubles, strings.Join(page.Silent, " and ")+" did not answer; those events will follow later")
+		troubles = append(troubles, describeSilence(page.Silent, page.Obstacles)+"; those events will follow later")
 	}
 	if page.Silent != nil && f.query.AllowUnnamed && !f.query.AsStored {
 		troubles = append(troubles, "until then, some accounts can appear by number")

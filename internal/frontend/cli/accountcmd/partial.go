@@ -32,7 +32,7 @@ func partialError(a *app.App, v client.Coverage, allow bool) error {
 	case allow:
 		a.Tellf("warning: %v", err)
 		return nil
-	case a.Format.IsSpreadsheet():
+	case a.Format.IsSpreadsheet() || v.Obstacles.NeedRepair():
 		return app.CoverageError(v)
 	}
 	return exit.Temporaryf("%v", err).Hint("try again, accept that with --allow-partial, or check the clusters: raftbank status")

@@ -145,5 +145,8 @@ func CoverageError(v client.Coverage) error {
 	if err == nil {
 		return nil
 	}
+	if v.Obstacles.NeedRepair() { // the message says what to do
+		return exit.Temporaryf("%v", err)
+	}
 	return exit.Temporaryf("%v", err).Hint("try again, or check the clusters: raftbank status")
 }

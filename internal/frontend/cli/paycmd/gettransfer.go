@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -170,23 +171,36 @@ func recordTable(a *app.App, w io.Writer, v transferRecord) {
 		a.Tellf("warning: the id is ambiguous: another payment has committed under it: %s", strings.Join(partTexts(a, reportParts(other)), ", "))
 	}
 	if v.RefundsUnknown {
-		a.Notef("the payment's refunds are not shown, because a cluster did not answer")
+		a.Notef("the payment's refunds are not shown, because a cluster is unavailable")
 	}
-	for _, s := range v.Shards {
-		if !s.Up {
-			a.Notef("%s did not answer", s.Cluster)
-		}
-	}
-	var down []int
-	for _, s := range v.Servers {
-		if !s.Up {
-			down = append(down, s.Server)
-		}
-	}
-	if len(down) > 0 {
-		a.Notef("%s did not answer", human.Servers(down))
+	for _, gap := range v.gaps() {
+		a.Notef("%s", gap)
 	}
 	if v.Outcome == client.Undecided {
 		a.Notef("the transfer is not finished yet; to settle it, run: %s", a.Command("resolve %s", cmdline.Word(cmp.Or(v.SentID, v.ID))))
 	}
+}
+
+// gaps says why clusters and servers are missing from the record. It gives each reason once.
+func (v *transferRecord) gaps() (notes []string) {
+	for _, s := range v.Shards {
+		if !s.Up {
+			notes = append(notes, v.TransferRecord.Obstacles.Explain(s.Cluster, "did not answer"))
+		}
+	}
+	var down []int
+	for _, s := range v.Servers {
+		obstacle := v.Explain.Obstacles[s.Server]
+		switch {
+		case s.Up:
+		case obstacle == "":
+			down = append(down, s.Server)
+		case !slices.Contains(notes, obstacle):
+			notes = append(notes, obstacle)
+		}
+	}
+	if len(down) > 0 {
+		notes = append(notes, human.Servers(down)+" did not answer")
+	}
+	return notes
 }

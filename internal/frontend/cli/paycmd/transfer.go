@@ -220,7 +220,7 @@ func NewCancelCmd(a *app.App) *cobra.Command {
 				case client.Committed:
 					t.Error = &client.Error{Code: client.CodeRefused, Message: "too late to cancel: the transfer is committed", ID: t.ID}
 				case client.Unknown:
-					if !r.Unfit() {
+					if !r.Unfit() && r.Cause != client.CauseDamaged {
 						t.Error.Hint = "cancel it again: raftbank cancel " + cmdline.Word(cmp.Or(t.SentID, t.ID))
 					}
 				}
@@ -260,7 +260,7 @@ func settle(ctx context.Context, a *app.App, word string, do func(bank.Transfers
 		})
 		switch {
 		case r.Outcome != "" && r.Outcome != client.NotFound:
-			if t.SentID != "" && r.Outcome == client.Unknown && !r.Unfit() {
+			if t.SentID != "" && r.Outcome == client.Unknown && !r.Unfit() && r.Cause != client.CauseDamaged {
 				t.Error.Hint = "to find out, run: raftbank resolve " + cmdline.Word(t.SentID)
 			}
 			if judge != nil {

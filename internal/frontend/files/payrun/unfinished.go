@@ -34,7 +34,7 @@ type unanswered struct {
 
 func unansweredOf(result client.Result) *unanswered {
 	u := &unanswered{outcome: result.Outcome, detail: result.Detail}
-	if result.Cause == "" || result.Cause == client.CauseNoServer {
+	if result.Cause == "" || result.Cause == client.CauseNoServer || result.Cause == client.CauseNotServing {
 		u.silent = result.Shard
 	}
 	return u
