@@ -70,6 +70,9 @@ func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 	if strings.Contains(p.Detail, "applied and then replaced") {
 		m = m.Overtaken()
 	}
+	if strings.Contains(p.Detail, "a retry has since paid") {
+		m.Retry = "no"
+	}
 	assert.Equal(t, a.StatusCode, p.Status, which)
 	assert.Equal(t, m.Status, p.Status, which)
 	assert.Equal(t, m.Title, p.Title, which)

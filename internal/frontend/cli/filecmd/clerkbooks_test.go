@@ -146,7 +146,7 @@ func (b *books) begin(t *rapid.T, r *clerkRun) {
 
 // record finds the money that a run has moved since the last call.
 func (b *books) record(t *rapid.T, r *clerkRun) {
-	time.Sleep(time.Second) // on the bubble's clock, for the outcomes that are still on their way
+	<-time.After(time.Second) // on the bubble's clock, for the outcomes that are still on their way
 	synctest.Wait()
 	for employee := 1; employee <= b.lastEmployee(); employee++ {
 		for _, bank := range []string{"a", "b"} {
