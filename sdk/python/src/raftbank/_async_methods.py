@@ -2528,7 +2528,8 @@ class AsyncMethods(ABC):
         """Cancel a transfer (DELETE /v1/transfers/{id}).
 
         Guarantees that no money will ever move under this id, even if a request is still in flight.
-        Returns 409 if the transfer has already committed.
+        Returns 409 if the transfer has already committed, or the line of a payment file that the id
+        names.
 
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
@@ -2539,7 +2540,9 @@ class AsyncMethods(ABC):
         """Get a transfer (GET /v1/transfers/{id}).
 
         Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id
-        yet, but a request in flight can still commit. To rule that out, cancel the transfer.
+        yet, but a request in flight can still commit. To rule that out, cancel the transfer. If no
+        transfer has the id, it may name a line of a payment file, unless it is a number or the
+        token has an owner.
 
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.

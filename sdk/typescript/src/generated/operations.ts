@@ -154,9 +154,9 @@ export interface Operations {
   iterSearchTransfers(fields?: Fields<T.SearchTransfersParams>, options?: CallOptions): Items<T.Transfer, T.TransferPage>;
   /** Returns all of {@link searchTransfers} as a file, by default CSV. */
   exportSearchTransfers(fields?: Fields<Omit<T.SearchTransfersParams, "limit" | "after" | "allow_partial"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Export>;
-  /** Cancel a transfer. Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed. */
+  /** Cancel a transfer. Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed, or the line of a payment file that the id names. */
   cancelTransfer(id: string, fields?: Fields<T.CancelTransferParams>, options?: CallOptions): Promise<T.Transfer>;
-  /** Get a transfer. Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. To rule that out, cancel the transfer. */
+  /** Get a transfer. Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. To rule that out, cancel the transfer. If no transfer has the id, it may name a line of a payment file, unless it is a number or the token has an owner. */
   getTransfer(id: string, fields?: Fields<T.GetTransferParams>, options?: CallOptions): Promise<T.Transfer>;
   /** Send a transfer. Moves money between accounts atomically. If the outcome is unknown, retry the same request with the same id: the money moves at most once. */
   transfer(id: string, fields: Fields<T.TransferParams>, options?: CallOptions): Promise<T.Transfer>;
