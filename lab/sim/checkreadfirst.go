@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"strings"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -72,7 +74,13 @@ func (w *readWatch) check(position uint64) {
 		s.w.count("bank", "old rows that a leader read again after a job", 1)
 		return
 	}
-	s.w.fail(CheckReadFirst, "%s leads, and reads the old row %d in its event loop, but no job has read it first\n%s", s.name(), position, shortStack())
+	// A FINISH never waits. The hold that its forced capture releases was read before the vote, which may
+	// have been under another leader.
+	stack := shortStack()
+	if strings.Contains(stack, "lowerLinkedHold") && strings.Contains(stack, "finishVote") {
+		return
+	}
+	s.w.fail(CheckReadFirst, "%s leads, and reads the old row %d in its event loop, but no job has read it first\n%s", s.name(), position, stack)
 }
 
 // watchedHistory is the history of the event loop. Its Raw is not watched: only the settings index

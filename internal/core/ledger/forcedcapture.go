@@ -11,15 +11,17 @@ import (
 
 // lowerLinkedHold reduces the hold that a forced capture names, after the capture has committed. It
 // ignores other operations. Like endIfEmptied, it writes rows of its own, which Replay applies
-// separately. It reads no old row.
+// separately. To release the rest, it looks up the hold's id, which can read an old row.
 func (s *State) lowerLinkedHold(op Operation) {
 	link, ok := op.HoldLink()
 	payer := op[0].Debit()
 	if !ok || s.accounts.Find(payer, 0) == accounts.NoSlot {
 		return
 	}
-	if _, used := s.find(link.Hold); !used && link.ReleaseRest {
-		s.applyCancel(link.Hold, ReasonCancelled)
+	if link.ReleaseRest {
+		if _, used := s.find(link.Hold); !used {
+			s.applyCancel(link.Hold, ReasonCancelled)
+		}
 	}
 	h := s.holds.get(s.holds.find(link.Hold))
 	if h.Payer != payer { // also if there is no such hold

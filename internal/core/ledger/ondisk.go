@@ -83,7 +83,7 @@ func (s *State) Intercept(wrap func(History, Index) (History, Index)) {
 }
 
 // ScreenOperations yields the operations among some records that may need old rows, each with its
-// number: refunds, and those whose id Screen does not rule out.
+// number: refunds, forced captures, and those whose id Screen does not rule out.
 func (s *State) ScreenOperations(records []Record) iter.Seq2[int, Operation] {
 	return func(yield func(int, Operation) bool) {
 		ids := s.scratch.ids[:0]
@@ -97,11 +97,18 @@ func (s *State) ScreenOperations(records []Record) iter.Seq2[int, Operation] {
 		var op Operation
 		for i, maybe := range s.scratch.maybe {
 			op, records = First(records)
-			if (maybe || op.link() != nil) && !yield(i, op) {
+			if (maybe || op.namesAnother()) && !yield(i, op) {
 				return
 			}
 		}
 	}
+}
+
+// namesAnother reports whether an operation links to a payment or a hold.
+func (o Operation) namesAnother() bool {
+	o = o.WithoutText()
+	last := &o[len(o)-1]
+	return last.IsRefundLink() || last.kind() == KindHoldLink
 }
 
 // InMemory calls read, and reports whether it has completed. It interrupts read at the first row,

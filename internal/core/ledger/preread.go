@@ -9,8 +9,12 @@ import (
 // The methods in this file want the old rows that applying an item would read. A leader reads them
 // first, so that it proposes no item that needs a damaged block.
 
-// Operation wants what applying an operation reads under the operation's own id.
+// Operation wants what applying an operation reads under its own id, and under that of a hold which
+// it releases with force.
 func (p *Prefetch) Operation(op Operation) {
+	if link, ok := op.HoldLink(); ok && link.ReleaseRest && p.state.holds.find(link.Hold) == 0 {
+		p.ID(link.Hold)
+	}
 	if op.ChangesHold() && p.state.holds.find(op.ID()) != 0 {
 		return // an open hold is in memory
 	}

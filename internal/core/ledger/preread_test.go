@@ -33,6 +33,7 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 	hold := Transfer{ID: testID(4), Debit: 1, Credit: 2, Amount: Units(1), UserData: MaxHoldEnd, Kind: KindHold}
 	release := Transfer{ID: hold.ID, Debit: 1, Kind: KindRelease}
 	plain := transfer{id: 5, from: 1, to: 2, amount: 1}.record()
+	finalCapture := Operation{transfer{id: 7, from: 1, to: 2, amount: 1}.forced()}.WithHoldLink(HoldLink{Hold: hold.ID, ReleaseRest: true})
 	transfer := func(op ...Record) Command { return Command{Kind: CmdTransfer, Records: op} }
 	change := func(c Change) Command { return Command{Kind: CmdChange, Changes: []Change{c}} }
 	for i, step := range []struct {
@@ -46,6 +47,7 @@ func TestPrereadCoversTheOldRowsThatApplyUses(t *testing.T) {
 		{transfer(hold.Record()), false},
 		{transfer(release.Record()), false},
 		{transfer(release.Record()), true},
+		{transfer(finalCapture...), true},
 		{change(EraseText(payment.ID())), true},
 		{transfer(plain), false},
 		{change(RefuseID(testID(6), ReasonNoAccount)), false},
