@@ -128,7 +128,7 @@ func TestMigrationFailsOnAMistake(t *testing.T) {
 		"no header":          {"maximums.csv", "name,max_balance\nshop", "store", "store:eur"},
 		"Mac line ends":      {"maximums.csv", "\nshop:eur,10000.00\n", "\rstore:eur,10000.00\r", "store:eur"},
 		"no maximums":        {"maximums.csv", "shop:eur,10000.00\n", "", "The import is complete"},
-		"unknown column":     {"accounts.csv", "credit_line", "allowance", "--columns credit_line="},
+		"unknown column":     {"accounts.csv", "credit_line", "allowance", "credit_line=allowance"},
 		"missing account":    {"accounts.csv", "shop:eur", "store:eur", "no_account"},
 		"unmarked overdraft": {"history.csv", "yes", "", "insufficient_funds"},
 		"missing date":       {"history.csv", "2025-03-31", "", "without an effective date"},
