@@ -88,7 +88,7 @@ func TestCorrectedImportEqualsHledger(t *testing.T) {
 	b.Want(exit.OK, "file-transfer --fail-on-abort "+wrong)
 	b.Want(exit.OK, "reverse --file "+wrong)
 	b.Want(exit.OK, "reverse -o json --file "+wrong, `"reversed":{"lines":0}`)
-	b.Want(exit.OK, "file-transfer --fail-on-abort --batch corrected "+b.File(books.corrected))
+	b.Want(exit.OK, "file-transfer --fail-on-abort --batch corrected --again "+b.File(books.corrected))
 
 	hledger := func(journal, args string) string {
 		out, err := exec.Command("hledger", append(strings.Fields(args), "-f", clitest.NewFile(t, "books.journal", journal))...).CombinedOutput()
