@@ -123,7 +123,7 @@ func TestSumIncludesWhatAnEarlierBatchMayHavePaid(t *testing.T) {
 	// Undoing batch b leaves both paid.
 	d.wantPaid(20, 20)
 	d.Want(exit.OK, "reverse --file pay.csv --from shop:eur --batch b")
-	require.Contains(t, d.pay("pay.csv", payroll, "--batch b", exit.Usage), "up to 30.00 EUR a second time")
+	require.Contains(t, d.pay("pay.csv", payroll, "--batch b", exit.Usage), "pays 30.00 EUR and repeats any payment that has not been reversed")
 }
 
 // After an insertion, the payment in a line's place is that of another line.
