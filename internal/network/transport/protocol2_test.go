@@ -88,7 +88,10 @@ func downgrade(edit func(*wire.Hello)) func(wire.Frame) []byte {
 func TestDowngradedHandshakeFails(t *testing.T) {
 	// The server notices that the client knows a later protocol.
 	s := start(t, 1, nil)
-	_, _, err := Dial(t.Context(), tamper(t, s, downgrade(func(*wire.Hello) {})), wire.Hello{})
+	c, _, err := Dial(t.Context(), tamper(t, s, downgrade(func(*wire.Hello) {})), wire.Hello{})
+	if err == nil {
+		c.Close() // or the proxy would keep the failed test from ending
+	}
 	require.Error(t, err)
 	require.NotErrorIs(t, err, ErrRefused, "the client must try again")
 	s.log.await(t, protocol2.ErrDowngraded.Error())
