@@ -7,6 +7,6 @@ import (
 	_ "hash/maphash"
 	_ "net/http" // want purity
 	_ "raftbank/internal/core/shard"
-	_ "raftbank/internal/server/replica" // want dependency
+	_ "raftbank/internal/server/replica"   // want dependency
 	_ "raftbank/internal/support/platform" // want dependency
 )
