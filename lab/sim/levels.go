@@ -29,7 +29,7 @@ func drawUpgrade(w *world) upgrade {
 			u.from = ledger.LevelFacts
 		}
 		if rng.chance(0.35) {
-			u.from = pick(rng, []uint32{ledger.LevelNames, ledger.LevelCorrections, ledger.LevelControls, ledger.LevelSafeguards})
+			u.from = pick(rng, []uint32{ledger.LevelNames, ledger.LevelCorrections, ledger.LevelControls, ledger.LevelSafeguards, ledger.LevelBlocks})
 		}
 		return u
 	}

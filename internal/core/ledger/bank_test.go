@@ -163,7 +163,7 @@ func (b *bank) shouldCommit(op Operation) bool {
 		if state == AccountClosed || n.Sign() < 0 && state&AccountNoDebits != 0 || n.Sign() > 0 && state&AccountNoCredits != 0 {
 			return false
 		}
-		if state&AccountNoDebits != 0 && b.shards[1].Marks().Level == Level && !b.frozenMayPay(op, a) {
+		if state&AccountNoDebits != 0 && b.shards[1].Marks().Level >= LevelSafeguards && !b.frozenMayPay(op, a) {
 			return false
 		}
 		left := new(big.Int).Add(b.balanceOf(a, b.currency[a]), n)

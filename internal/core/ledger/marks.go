@@ -40,8 +40,10 @@ const (
 	LevelSafeguards uint32 = 6
 	// LevelBlocks has everything that 0.6.0 and 0.7.0 cannot read or decide differently.
 	LevelBlocks uint32 = 7
+	// LevelConditions has everything that 0.8.0 to 0.11.0 cannot read or decide differently.
+	LevelConditions uint32 = 8
 
-	Level = LevelBlocks
+	Level = LevelConditions
 )
 
 // NewerError reports data that requires a higher format level than this program supports.

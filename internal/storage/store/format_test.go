@@ -45,10 +45,10 @@ func TestUnknownCheckpointFormat(t *testing.T) {
 		kind    error
 		want    string
 	}{
-		{"", 1, datadir.ErrOlderFormat, "the checkpoint has format version 1, but this program reads only versions 2 to 9: it was written by an older"},
-		{"", 10, datadir.ErrNewerFormat, "the checkpoint has format version 10, but this program reads only versions 2 to 9: it was written by a newer"},
-		{"RBCHECK", 2, datadir.ErrOlderFormat, "the ledger checkpoint has format version 2, but this program reads only versions 4 to 11: it was written by raftbank 0.1"},
-		{"RBCHECK", 12, datadir.ErrNewerFormat, "the ledger checkpoint has format version 12, but this program reads only versions 4 to 11: it was written by a newer"},
+		{"", 1, datadir.ErrOlderFormat, "the checkpoint has format version 1, but this program reads only versions 2 to 10: it was written by an older"},
+		{"", 11, datadir.ErrNewerFormat, "the checkpoint has format version 11, but this program reads only versions 2 to 10: it was written by a newer"},
+		{"RBCHECK", 2, datadir.ErrOlderFormat, "the ledger checkpoint has format version 2, but this program reads only versions 4 to 12: it was written by raftbank 0.1"},
+		{"RBCHECK", 13, datadir.ErrNewerFormat, "the ledger checkpoint has format version 13, but this program reads only versions 4 to 12: it was written by a newer"},
 	} {
 		r := checkpointed(t)
 		require.NoError(t, r.store.Close())

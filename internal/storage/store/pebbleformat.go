@@ -20,6 +20,7 @@ var pebbleFormats = [ledger.Level + 1]pebble.FormatMajorVersion{
 	ledger.LevelControls:    pebble.FormatValueSeparation,
 	ledger.LevelSafeguards:  pebble.FormatValueSeparation,
 	ledger.LevelBlocks:      pebble.FormatValueSeparation,
+	ledger.LevelConditions:  pebble.FormatValueSeparation,
 }
 
 // leveledTable is a Table whose files have a format that depends on the format level.
