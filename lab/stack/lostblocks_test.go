@@ -129,11 +129,34 @@ func aboutPayment(name string, payment func(fixture) client.Transfer, send func(
 	}}
 }
 
-// aboutHold returns a request about an open hold. id is new, and the same in each attempt.
+// withNewID returns a sender that uses the same new id in each attempt, until the bank refuses it
+// as timed out. That refusal is final and advises another id.
+func withNewID(send func(id client.ID) error) func() error {
+	id := uuid()
+	return func() error {
+		err := send(id)
+		if errors.Is(err, client.ErrTimedOut) {
+			id = uuid()
+		}
+		return err
+	}
+}
+
+// aboutHold returns a request about an open hold.
 func aboutHold(name string, send func(f fixture, hold, id client.ID) error) oldRequest {
 	return oldRequest{name: name, prepare: func(f fixture) ([]byte, func() error) {
-		hold, id := f.held(), uuid()
-		return hold[:], func() error { return send(f, hold, id) }
+		hold := f.held()
+		return hold[:], withNewID(func(id client.ID) error { return send(f, hold, id) })
+	}}
+}
+
+// refundOf returns a request to refund a part of an old payment.
+func refundOf(name string, payment func(fixture) client.Transfer) oldRequest {
+	return oldRequest{name: name, prepare: func(f fixture) ([]byte, func() error) {
+		t := f.paid(payment(f))
+		return t.ID[:], withNewID(func(id client.ID) error {
+			return errorOf(f.Refund(f.ctx, client.Refund{ID: id, Payment: t.ID, Amount: client.Units(1)}))
+		})
 	}}
 }
 
@@ -156,11 +179,6 @@ func oldRequests() []oldRequest {
 	between := func(f fixture) client.Transfer { return f.payment(uuid(), f.far) }
 	withText := func(f fixture) client.Transfer { return f.withTextID(inside(f)) }
 	retry := func(f fixture, t client.Transfer) error { return wantRetry(f.Transfer(f.ctx, t)) }
-	refund := func(f fixture, t client.Transfer) error {
-		id := t.ID
-		id[0]++
-		return errorOf(f.Refund(f.ctx, client.Refund{ID: id, Payment: t.ID, Amount: client.Units(1)}))
-	}
 	return []oldRequest{
 		aboutPayment("retry with a UUID", inside, retry),
 		aboutPayment("retry with a ULID", func(f fixture) client.Transfer { return f.payment(client.NewID(), f.payee) }, retry),
@@ -190,10 +208,10 @@ func oldRequests() []oldRequest {
 			}
 			return results[0].Err()
 		}),
-		aboutPayment("refund", inside, refund),
-		aboutPayment("refund between clusters", func(f fixture) client.Transfer {
+		refundOf("refund", inside),
+		refundOf("refund between clusters", func(f fixture) client.Transfer {
 			return client.Transfer{ID: uuid(), From: f.far, To: f.payee, Amount: client.Units(2)}
-		}, refund),
+		}),
 		aboutPayment("list of refunds", inside, func(f fixture, t client.Transfer) error {
 			return errorOf(f.Refunds(f.ctx, client.RefundQuery{Payment: t.ID}))
 		}),
@@ -358,14 +376,19 @@ func (b *oldBank) damageOnAllServers() {
 }
 
 // damageOnSomeServers checks that the servers repair each other. One that has to apply an entry
-// without its rows pauses for that, so a request may have to be sent again.
+// without its rows pauses for that. If two pause, the cluster has no majority meanwhile: a request may
+// have to be sent again, and a payment whose deadline passed then needs a new id.
 func (b *oldBank) damageOnSomeServers(nodes ...memnet.Node) {
 	b.damage(nodes...)
 	errs := b.sendAll(len(nodes) == 1)
-	for i, err := range errs {
-		require.NotErrorIs(b.t, err, errWrong, b.requests[i].name)
-		if err != nil && len(nodes) > 1 {
-			errs[i] = b.sends[i]()
+	// An attempt can meet the pause for its own block, and the next one can find that it timed out.
+	const retries = 3
+	for i := range errs {
+		for range retries {
+			require.NotErrorIs(b.t, errs[i], errWrong, b.requests[i].name)
+			if errs[i] != nil && len(nodes) > 1 {
+				errs[i] = b.sends[i]()
+			}
 		}
 	}
 	b.requireAllWork(errs)
