@@ -25,8 +25,9 @@ const (
 	ReasonHoldExceeded      Reason = "hold_exceeded"   // the capture is larger than what is left of the hold
 	ReasonOtherSettings     Reason = "other_settings"
 	ReasonNotEmpty          Reason = "not_empty"
-	ReasonPeriodLocked      Reason = "period_locked" // the effective date is in a period that has been closed
-	ReasonMaxBalance        Reason = "max_balance"   // a payee would exceed its maximum balance
+	ReasonPeriodLocked      Reason = "period_locked"    // the effective date is in a period that has been closed
+	ReasonMaxBalance        Reason = "max_balance"      // a payee would exceed its maximum balance
+	ReasonConditionFailed   Reason = "condition_failed" // a balance was outside the bounds of a condition
 
 	ReasonNoPayment       Reason = "no_payment"       // no committed payment has the id that a refund names
 	ReasonNotRefundable   Reason = "not_refundable"   // the id is that of a hold or a refund

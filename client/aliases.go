@@ -8,15 +8,16 @@ import (
 
 // Values and errors. For the fields and methods of each, run: go doc raftbank/api.NAME
 type (
-	ID       = api.ID       // the 128-bit id of a transfer or a hold
-	Account  = api.Account  // the number of an account
-	Amount   = api.Amount   // a number of minor units, from 0 to 2^127-1
-	Currency = api.Currency // the code of a currency, such as EUR
-	Part     = api.Part     // one leg of a transfer
-	Terms    = api.Terms    // how a stored payment was sent, and by whom
-	Error    = api.Error    // a failed call; errors.Is compares it with the Err values of this package
-	Reason   = api.Reason   // why a transfer was aborted
-	Cause    = api.Cause    // why a request got no answer
+	ID        = api.ID        // the 128-bit id of a transfer or a hold
+	Account   = api.Account   // the number of an account
+	Amount    = api.Amount    // a number of minor units, from 0 to 2^127-1
+	Currency  = api.Currency  // the code of a currency, such as EUR
+	Part      = api.Part      // one leg of a transfer
+	Condition = api.Condition // bounds on a balance just before a payment
+	Terms     = api.Terms     // how a stored payment was sent, and by whom
+	Error     = api.Error     // a failed call; errors.Is compares it with the Err values of this package
+	Reason    = api.Reason    // why a transfer was aborted
+	Cause     = api.Cause     // why a request got no answer
 )
 
 // Answers about accounts and transfers. For the fields and methods of each, run: go doc raftbank/api.NAME
@@ -93,6 +94,7 @@ const (
 	ReasonBadRefund         = api.ReasonBadRefund
 	ReasonPeriodLocked      = api.ReasonPeriodLocked
 	ReasonMaxBalance        = api.ReasonMaxBalance
+	ReasonConditionFailed   = api.ReasonConditionFailed
 	ReasonDeclined          = api.ReasonDeclined
 	ReasonHoldAmbiguous     = api.ReasonHoldAmbiguous
 	ReasonPaymentAmbiguous  = api.ReasonPaymentAmbiguous

@@ -68,7 +68,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 		if res.err = t.Note.checkID(t.ID); res.err != nil {
 			continue
 		}
-		if t.All || c.needsLookup(ctx, t) || t.hasTerms() && !warm() { // it takes several requests, which must not delay the others
+		if t.All || len(t.Conditions) > 0 || c.needsLookup(ctx, t) || t.hasTerms() && !warm() { // it takes several requests, which must not delay the others
 			alone.Go(func() { *res, _ = c.Transfer(ctx, *t) }) // the result has the error
 			continue
 		}

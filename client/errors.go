@@ -52,6 +52,10 @@ var (
 	ErrPeriodLocked error = refusedFor(ReasonPeriodLocked)
 	// ErrMaxBalance means that a payee would exceed its maximum balance.
 	ErrMaxBalance error = refusedFor(ReasonMaxBalance)
+	// ErrConditionFailed means that the balance of Error.Account was outside the bounds of its
+	// condition, or that a concurrent payment with conditions could have taken it outside them. Read
+	// the balances again, and pay under a new id.
+	ErrConditionFailed error = refusedFor(ReasonConditionFailed)
 	// ErrHoldAmbiguous means that holds of several payers have the id. Nothing was sent, and unlike
 	// other refusals it does not use up the id of a capture. Repeat the call with the payer: set
 	// Capture.From, or use ReleaseHoldFrom or SelectHold.

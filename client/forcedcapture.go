@@ -30,7 +30,8 @@ func (q *Capture) checkForced() error {
 // sendForced carries out a forced capture. It never looks the hold up, so all copies of a request
 // have the same records.
 func (q *Capture) sendForced(ctx context.Context, c *Client, res *Result) error {
-	t := &Transfer{ID: q.ID, From: q.From, To: q.To, Amount: q.Amount, And: q.And, Note: q.Note, EffectiveDate: q.EffectiveDate, Force: q.Force}
+	t := &Transfer{ID: q.ID, From: q.From, To: q.To, Amount: q.Amount, And: q.And, Note: q.Note, EffectiveDate: q.EffectiveDate, Force: q.Force,
+		Conditions: q.Conditions}
 	if t.ID.IsZero() {
 		t.ID = NewID()
 	}

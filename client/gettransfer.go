@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -191,6 +192,9 @@ func contentOf(t *api.ShardTransfer) (content, bool) {
 		}
 		parts = append(parts, p.Currency...)
 	}
+	for _, c := range t.Conditions {
+		parts = fmt.Append(parts, c)
+	}
 	return content{string(parts), t.Digest, t.EffectiveDate, t.Overdraw, t.Forced}, len(t.Parts) > 0
 }
 
@@ -296,10 +300,11 @@ func outcomeOfContent(shards []api.ShardTransfer, r content, participants []int)
 	return Undecided, "", known
 }
 
-// findCause returns the account that caused the refusal of a transfer with several parts. It
-// returns 0 if an owner may see the reason anyway, or if no cluster reports it in time.
+// findCause returns the account that caused the refusal of a transfer with several parts or
+// with conditions. It returns 0 if an owner may see the reason anyway, or if no cluster reports it
+// in time.
 func (c *Client) findCause(ctx context.Context, id ID, r *TransferRecord) Account {
-	if r.Outcome != Aborted || len(r.Parts) < 2 || !ownership.IsPrivate(r.Reason) {
+	if r.Outcome != Aborted || len(r.Parts) < 2 && len(r.Conditions) == 0 || !ownership.IsPrivate(r.Reason) {
 		return 0
 	}
 	ctx, cancel := context.WithTimeout(ctx, refusalLookupTimeout)

@@ -130,6 +130,8 @@ type Capture struct {
 	// ReleaseRest makes a forced capture end its hold, or cancel it if it has not been placed yet.
 	// A retry must repeat it. After any other capture, call ReleaseHold instead.
 	ReleaseRest bool
+	// Conditions are as in Transfer.
+	Conditions []Condition
 }
 
 // CaptureHold pays some or all of a hold. A hold can be captured several times, and ends when
@@ -159,7 +161,7 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 	}
 	q.To = cmp.Or(q.To, h.to)
 	t := Transfer{ID: q.ID, From: h.from, To: q.To, Amount: q.Amount, Currency: Currency(h.currency.String()), UserData: h.row + 1, And: q.And, Note: q.Note,
-		EffectiveDate: q.EffectiveDate}
+		EffectiveDate: q.EffectiveDate, Conditions: q.Conditions}
 	err = c.submit(ctx, &t, ledger.KindCapture, &res)
 	if res.Reason == ReasonNoHold && res.Already.IsZero() {
 		res.why = c.explainNoHold(ctx, q.Hold, h.from, 0)

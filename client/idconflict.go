@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"raftbank/internal/core/ledger"
@@ -15,8 +16,9 @@ const newIDAdvice = "; use a new id only for a different payment, or if the firs
 
 // idHolder describes the other transfer in an id conflict: the one that already has the id.
 type idHolder struct {
-	sameTerms    bool
-	forceDiffers bool
+	sameTerms        bool
+	forceDiffers     bool
+	conditionsDiffer bool
 	// difference describes the other transfer's terms, if nothing else differs. Otherwise it is
 	// empty, because the caller may not be entitled to see that transfer.
 	difference string
@@ -36,6 +38,8 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 	h := &idHolder{sameTerms: difference == "", forceDiffers: stored.Force != asked.Force, outcome: other.Outcome, reason: other.Reason}
 	stored.EffectiveDate, stored.Overdraw, stored.Note = asked.EffectiveDate, asked.Overdraw, asked.Note
 	stored.Force = asked.Force
+	h.conditionsDiffer = !slices.Equal(stored.Conditions, asked.Conditions)
+	stored.Conditions = asked.Conditions
 	if stored.All {
 		stored.Amount = asked.Amount
 	}
@@ -46,7 +50,7 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 }
 
 // termsDifference describes how a stored payment differs from a request in its terms: the effective
-// date, overdraw and force. It returns "" if they agree.
+// date, overdraw, force and conditions. It returns "" if they agree.
 func termsDifference(stored, asked *Transfer) string {
 	var words []string
 	switch {
@@ -62,6 +66,13 @@ func termsDifference(stored, asked *Transfer) string {
 	}
 	if stored.Force != asked.Force {
 		words = append(words, with[stored.Force]+"force")
+	}
+	switch {
+	case slices.Equal(stored.Conditions, asked.Conditions):
+	case len(stored.Conditions) == 0:
+		words = append(words, "without conditions")
+	default:
+		words = append(words, "with other conditions")
 	}
 	return strings.Join(words, " and ")
 }
@@ -89,6 +100,8 @@ func (r *Result) conflictAdvice() string {
 		return ""
 	case h != nil && h.difference != "" && h.outcome == Aborted:
 		return "; use a new id to try again"
+	case h != nil && h.conditionsDiffer:
+		return "; a retry must repeat the request exactly, including its conditions" + newIDAdvice
 	case r.Transfer.Force || h != nil && h.forceDiffers:
 		return "; a retry must repeat the request exactly, including force and a capture's hold and release_rest" + newIDAdvice
 	case h != nil && h.difference != "":
@@ -113,6 +126,11 @@ func (r *refundCall) conflict(answers []wire.Result) error {
 		}
 		stored := transferOf(a.Content.Records)
 		payment, isRefund := ledger.Operation(a.Content.Records).RefundOf()
+		if ledger.Operation(a.Content.Records).HasConditions(r.conditions) {
+			stored.Conditions = nil // as in asked
+		} else if isRefund && ID(payment) == r.q.Payment {
+			return refusedRefund(ReasonIDConflict, "this id belongs to a refund whose conditions differ; a retry must repeat them"+newIDAdvice)
+		}
 		if difference := termsDifference(&stored, &asked); isRefund && ID(payment) == r.q.Payment && difference != "" {
 			holder = "a refund " + difference
 		}

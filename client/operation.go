@@ -8,6 +8,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // operation appends the records of a transfer to op. It looks up the currencies that are not given.
@@ -52,7 +53,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 			Terms: terms,
 		}.Record())
 	}
-	return ledger.Link(op...).WithText(text), nil
+	return t.withConditions(ctx, c, ledger.Link(op...).WithText(text))
 }
 
 // CurrencyOf returns the currency of the first customer account among its arguments, or that of the
@@ -88,7 +89,7 @@ func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Acc
 // plain reports whether a transfer is encoded as a single record, and needs no lookup before it is
 // sent.
 func (t *Transfer) plain() bool {
-	return len(t.And) == 0 && !t.All && !t.upTo && !t.hasTerms() && t.Note.empty() &&
+	return len(t.And) == 0 && len(t.Conditions) == 0 && !t.All && !t.upTo && !t.hasTerms() && t.Note.empty() &&
 		(t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0 && (!t.From.OfBank() || !t.To.OfBank()))
 }
 
@@ -116,5 +117,6 @@ func transferOf(op ledger.Operation) Transfer {
 		out.And = append(out.And, Part{From: Account(p.Debit), To: Account(p.Credit), Amount: Amount(p.Amount), Currency: Currency(p.Currency.String())})
 	}
 	out.Note = ParseNote(op.Text())
+	out.Conditions = serverapi.ConditionsOf(op)
 	return out
 }

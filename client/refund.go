@@ -44,6 +44,8 @@ type Refund struct {
 	EffectiveDate string
 	Overdraw      bool
 	Force         bool
+	// Conditions are as in Transfer. Their owner must be in a part that the refund pays back.
+	Conditions []Condition
 	// CompanyParts also refunds the parts between two company accounts, and LeaveCompanyParts leaves
 	// them. If the payment has such parts beside others, a caller that may refund them must set one
 	// of the two, or give Amounts. Otherwise it gets ErrAmountAmbiguous.
@@ -81,6 +83,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	r := refundCall{c: c, q: &q, drawn: drawn}
 	if err = r.run(ctx, &res); err != nil && res.Outcome == "" {
 		res.Transfer = Transfer{ID: q.ID, Amount: cmp.Or(q.Amount, q.Total), Note: q.Note, EffectiveDate: q.EffectiveDate, Overdraw: q.Overdraw, Force: q.Force}
+		res.Transfer.Conditions = q.Conditions
 		err = failUnsent(&res, &res.Transfer, err)
 		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()

@@ -16,13 +16,14 @@ import (
 
 // refundCall carries out one call of Client.Refund. Package refund makes the decisions.
 type refundCall struct {
-	c       *Client
-	q       *Refund
-	drawn   bool // the client generated the refund's id
-	terms   ledger.Terms
-	payment *payment
-	plan    *refund.Plan
-	chart   *ledger.Chart // set if the caller's rights depend on it
+	c          *Client
+	q          *Refund
+	drawn      bool // the client generated the refund's id
+	terms      ledger.Terms
+	conditions []ledger.Condition
+	payment    *payment
+	plan       *refund.Plan
+	chart      *ledger.Chart // set if the caller's rights depend on it
 }
 
 func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
@@ -30,6 +31,9 @@ func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 		return err
 	}
 	if r.terms, err = (&Transfer{EffectiveDate: r.q.EffectiveDate, Overdraw: r.q.Overdraw, Force: r.q.Force}).terms(); err != nil {
+		return err
+	}
+	if r.conditions, err = parseConditions(r.q.Conditions); err != nil {
 		return err
 	}
 	queue, leave := r.c.refunding.join(r.q.Payment)
@@ -123,6 +127,9 @@ func (r *refundCall) allowed(ctx context.Context) error {
 		}
 		r.chart = c.Chart
 	}
+	if err := r.checkConditions(ctx); err != nil {
+		return err
+	}
 	return r.c.Books().admit(ctx, r.terms, r.plan.Shards)
 }
 
@@ -133,6 +140,7 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 	}
 	q := refund.Request{ID: ledger.TransferID(r.q.ID), Amount: ledger.Amount(r.q.Amount), Total: ledger.Amount(r.q.Total), All: r.q.All, Sole: r.drawn, Terms: r.terms}
 	q.CompanyParts = r.q.CompanyParts
+	q.Conditions = r.conditions
 	q.Undecided = r.mayChoose() && !r.q.CompanyParts && !r.q.LeaveCompanyParts
 	for _, a := range r.q.Amounts {
 		q.Amounts = append(q.Amounts, ledger.Amount(a))

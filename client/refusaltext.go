@@ -133,6 +133,8 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 		return fmt.Sprintf("%s would exceed the maximum balance, 2^127-1", about)
 	case ReasonMaxBalance:
 		return fmt.Sprintf("%s would exceed its maximum balance", about)
+	case ReasonConditionFailed:
+		return fmt.Sprintf("the balance of %s did not meet the payment's condition", about)
 	case ReasonAccountClosed:
 		return fmt.Sprintf("%s is closed", about)
 	case ReasonBadCurrency:

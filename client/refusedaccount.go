@@ -32,7 +32,7 @@ func (r *Result) lacksAccount() bool {
 	}
 	switch r.Reason {
 	case ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits,
-		ReasonFull, ReasonMaxBalance, ReasonHoldExceeded, ReasonRefundExceeded:
+		ReasonFull, ReasonMaxBalance, ReasonHoldExceeded, ReasonRefundExceeded, ReasonConditionFailed:
 		return true
 	}
 	return false

@@ -130,6 +130,11 @@ func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
 			return err
 		}
 	}
+	if len(op.Conditions()) > 0 {
+		if err := b.admitConditions(ctx, participants); err != nil {
+			return err
+		}
+	}
 	return b.admit(ctx, op.Terms(), participants)
 }
 

@@ -37,6 +37,11 @@ type Transfer struct {
 	// happened elsewhere. Closed accounts and closed periods still refuse it. It needs the right accounts.
 	// With All, it never overdraws.
 	Force bool
+	// Conditions refuse the transfer with ErrConditionFailed unless up to MaxConditions accounts have
+	// balances within given bounds just before it. The accounts need not be in a part, but must belong
+	// to one owner who pays or receives one. A numbered account is its own owner. Force does not skip
+	// conditions, and All cannot have any. A retry must repeat them, and gets the first outcome.
+	Conditions []Condition
 
 	upTo bool // set for a Hold with UpTo
 }

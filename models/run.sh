@@ -273,6 +273,21 @@ small fail adjust.pml -DBUG_NOWAIT
 small fail adjust.pml -DBUG_GRANTED
 small fail adjust.pml -DBUG_NOTOMB
 small reach adjust.pml -DREACH1
+small pass conditions.pml
+small pass conditions.pml -DSPLIT
+small pass conditions.pml -DCRASH
+full  pass conditions.pml -DSPLIT -DCRASH
+small fail conditions.pml -DBUG_PARALLEL
+small fail conditions.pml -DBUG_POSTED
+small fail conditions.pml -DBUG_UNDECIDED
+small fail conditions.pml -DBUG_REFUSE
+small fail conditions.pml -DBUG_ATONCE
+small fail conditions.pml -DBUG_BOTHWAIT
+small fail conditions.pml -DBUG_BOTHYIELD
+small fail conditions.pml -DSPLIT -DBUG_OLDLAST
+small reach conditions.pml -DREACH1
+small reach conditions.pml -DREACH2
+small reach conditions.pml -DSPLIT -DREACH3
 small pass all.pml
 small fail all.pml -DBUG_REFIX
 small fail all.pml -DBUG_BYCLIENT

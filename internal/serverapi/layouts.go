@@ -6,7 +6,12 @@ import "raftbank/api"
 // clients rely on the order of the fields.
 
 // Encode returns the body of the reply.
-func (l *Lookup) Encode(e Encoding) []byte { return encodeAnswer(e, l, lookupLayout) }
+func (l *Lookup) Encode(e Encoding) []byte {
+	if len(l.Conditions) > 0 { // the layout has no place for them
+		return mustJSON(l)
+	}
+	return encodeAnswer(e, l, lookupLayout)
+}
 
 // UnmarshalBinary reads an answer in either encoding.
 func (l *Lookup) UnmarshalBinary(body []byte) error { return decodeAnswer(body, l, lookupLayout) }

@@ -1,6 +1,11 @@
 package serverapi
 
-import "raftbank/api"
+import (
+	"math/big"
+
+	"raftbank/api"
+	"raftbank/internal/core/ledger"
+)
 
 // Payment is a stored transfer, capture or refund, as one shard knows it. Searches, events, the
 // journal and lists of refunds embed it. Statements and lookups keep the JSON forms of earlier
@@ -65,4 +70,19 @@ func IDText(id api.ID) string {
 		return ""
 	}
 	return id.String()
+}
+
+// ConditionsOf returns the conditions of an operation, or nil if it has none. Only the answer to a
+// lookup has them, because they reveal balances.
+func ConditionsOf(op ledger.Operation) (conditions []api.Condition) {
+	text := func(bound *big.Int) string {
+		if bound == nil {
+			return ""
+		}
+		return bound.String()
+	}
+	for _, c := range op.Conditions() {
+		conditions = append(conditions, api.Condition{Account: api.Account(c.Account), Min: text(c.Min), Max: text(c.Max)})
+	}
+	return conditions
 }

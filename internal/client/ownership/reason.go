@@ -12,6 +12,7 @@ import (
 // much.
 var privateReasons = []api.Reason{
 	api.ReasonInsufficientFunds, api.ReasonNoDebits, api.ReasonNoCredits, api.ReasonAccountClosed, api.ReasonOverflow, api.ReasonMaxBalance,
+	api.ReasonConditionFailed,
 }
 
 // IsPrivate reports whether VisibleReason may hide a reason.
@@ -21,6 +22,7 @@ func IsPrivate(r api.Reason) bool { return slices.Contains(privateReasons, r) }
 // another customer pays one of the parts, and the reason would reveal the funds or state of an
 // account that the owner does not own, the owner gets ReasonDeclined instead. parts are all parts
 // of the transfer, and cause is the account that caused the refusal, or 0 if that is not known.
+// A failed condition is hidden from all but its account's owner, whoever pays.
 func (v Viewer) VisibleReason(ctx context.Context, reason api.Reason, cause api.Account, parts []api.Part) api.Reason {
 	if v.Owner == "" || !IsPrivate(reason) {
 		return reason
@@ -29,7 +31,10 @@ func (v Viewer) VisibleReason(ctx context.Context, reason api.Reason, cause api.
 		own, _ := v.Owns(ctx, a) // if the lookup fails, the reason stays hidden
 		return !own
 	}
-	if (cause == 0 || foreign(cause)) && slices.ContainsFunc(parts, func(p api.Part) bool { return !p.From.OfBank() && foreign(p.From) }) {
+	if cause != 0 && !foreign(cause) {
+		return reason
+	}
+	if reason == api.ReasonConditionFailed || slices.ContainsFunc(parts, func(p api.Part) bool { return !p.From.OfBank() && foreign(p.From) }) {
 		return api.ReasonDeclined
 	}
 	return reason

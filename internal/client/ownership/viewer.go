@@ -62,6 +62,17 @@ func (v Viewer) VisibleActor(a api.Actor) api.Actor {
 	return a
 }
 
+// VisibleConditions returns the conditions of a payment if their accounts are the caller's, and
+// otherwise nil. They are also hidden if an owner cannot be looked up.
+func (v Viewer) VisibleConditions(ctx context.Context, conditions []api.Condition) []api.Condition {
+	for _, c := range conditions {
+		if own, _ := v.Owns(ctx, c.Account); !own {
+			return nil
+		}
+	}
+	return conditions
+}
+
 // SeesHold reports whether the caller may see a hold. own is the ID that the caller's text stands for.
 //
 // Errors: as those of Owns.

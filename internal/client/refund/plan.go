@@ -19,7 +19,9 @@ type Request struct {
 	All     bool
 	Text    string
 	Terms   ledger.Terms
-	Sole    bool // the id was just generated, so there is no other copy of the request
+	// Conditions are well-formed apart from their owner, who may be in no part that a copy pays back.
+	Conditions []ledger.Condition
+	Sole       bool // the id was just generated, so there is no other copy of the request
 	// CompanyParts includes the optional parts. They do not change what Amount and Total mean.
 	CompanyParts bool
 	// Undecided means that the caller may refund from company accounts, but has not said whether it
@@ -203,7 +205,7 @@ func (plan *Plan) tooMuch() []ledger.Amount {
 	return amounts
 }
 
-// operation returns the records of a refund of some amounts. Errors: *Refusal.
+// operation returns the records of a refund of some amounts. Errors: *Refusal, UsageError.
 func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 	op, no := ledger.NewRefund(plan.request.ID, plan.payment.operation(), amounts)
 	if no != ledger.ReasonNone {
@@ -216,6 +218,10 @@ func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 	if plan.request.All {
 		op = op.AsReversal()
 	}
+	op = op.WithConditions(plan.request.Conditions)
+	if len(plan.request.Conditions) > 0 && ledger.Check(op) != ledger.ReasonNone {
+		return nil, UsageError("the owner of the conditions' accounts must pay or receive a part of the refund, but the amounts of its parts are zero")
+	}
 	return op.WithText(plan.request.Text), nil
 }
 
@@ -226,7 +232,7 @@ func (plan *Plan) sameRequest(op ledger.Operation) (amounts []ledger.Amount, sam
 	if of, ok := op.RefundOf(); !ok || of != plan.payment.ID || op.Terms() != plan.request.Terms {
 		return nil, false
 	}
-	if op.IsCompanyRefund() != plan.HasCompanyParts() {
+	if op.IsCompanyRefund() != plan.HasCompanyParts() || !op.HasConditions(plan.request.Conditions) {
 		return nil, false
 	}
 	q, parts := &plan.request, plan.payment.Parts

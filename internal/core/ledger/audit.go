@@ -297,7 +297,7 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 	for i := c.Rows; i < count.Rows; i++ {
 		a.readInOrder(i, &r)
 		committed := r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit)
-		if !committed || r.Record.kind() == KindText || r.Record.isLink() {
+		if !committed || r.Record.kind() == KindText || r.Record.kind() == KindCondition || r.Record.isLink() {
 			continue
 		}
 		contained := r.Kind == RowCommit && r.Epoch < c.Number

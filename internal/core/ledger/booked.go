@@ -16,7 +16,7 @@ import (
 type Booked struct {
 	Row      uint64 // position of its first row
 	CommitNs int64
-	Parts    Operation // without a refund's link, and without text
+	Parts    Operation // without conditions, a link or text
 	// Founding marks the opening balances of the founding accounts. Its one part has no credit
 	// account.
 	Founding bool
@@ -32,7 +32,7 @@ type Booked struct {
 const bookedChunk = 1024
 
 // maxOperationRows is the most rows of one operation.
-const maxOperationRows = MaxParts + 1 + maxTextRecords
+const maxOperationRows = MaxDigested + maxTextRecords
 
 // Payments calls visit for each committed payment whose first row is in a range, until visit
 // returns false. rows.To must not exceed Len. The result is the position at which to continue: the

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/invariant"
@@ -62,6 +64,14 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	}
 	if no.reason == ReasonNone {
 		no = s.decideControls(op, postings)
+	}
+	if route.VotesLast(s.shard) && !no.namesBadAccount() {
+		unmet, wait := s.decideConditions(op, digest != nil, settled)
+		if wait {
+			invariant.Sometimes("ledger: deferred a conditional payment")
+			return Result{Code: ResultDefer, Reason: unmet.reason, Account: unmet.account}
+		}
+		no = cmp.Or(unmet, no)
 	}
 	if payment, ok := op.RefundOf(); ok {
 		if s.marks.Level < LevelFacts {

@@ -34,7 +34,8 @@
 // A request to transfer everything available takes the same steps in submitAll (all.go), which first
 // fixes its amount. For a refund (refund.go), submit also applies the rules of refundtally.go, whose
 // refusals come before those of decide. The period lock (chartrows.go) comes before all of them,
-// and the rules of controls.go come last.
+// and the rules of controls.go come last. A failed condition (conditioncheck.go) replaces every
+// refusal of decide and of controls.go, except for a missing account or a wrong currency.
 //
 // Each row links to the actor that requested it (actorrows.go).
 //
@@ -67,6 +68,7 @@
 //
 //   - Deciding whether a transfer, a hold or a capture is refused: decide in decide.go.
 //   - Refusing a credit above a maximum balance: decideCaps in cap.go.
+//   - Deciding whether a payment's conditions hold: decideConditions in conditioncheck.go.
 //   - Applying freezes and caps to single parts: decideControls in controls.go.
 //   - Computing the effect of a transfer on each account: postings in effect.go.
 //   - Checking effective dates and overdraw: termsFit in terms.go; datesPlausible in

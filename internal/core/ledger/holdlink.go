@@ -61,6 +61,3 @@ func checkLink(parts Operation, link *Record, more bool) Reason {
 	}
 	return ReasonNone
 }
-
-// checkMisplacedLink refuses a link where a part belongs.
-func checkMisplacedLink(*Record) Reason { return ReasonBadParts }

@@ -85,7 +85,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 			routed = a.subtractFirst(t, &r, &route)
 		}
 		if kind := r.Record.kind(); !routed || !kind.transfers() && kind != KindCapture || r.Record.amount().IsZero() {
-			continue // text, or the link of a refund
+			continue // text, a condition or a link
 		}
 		sums := t.sums.of(r.Record.currency())
 		for side, account := range r.Record.Accounts() {

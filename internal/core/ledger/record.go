@@ -55,6 +55,7 @@ const (
 	KindDecrease      Kind = 10
 
 	KindPermanentText Kind = 11 // note.go; only in rows, never in an operation
+	KindCondition     Kind = 12 // condition.go
 )
 
 // transfers reports whether the kind moves an amount from one balance to another.
@@ -85,11 +86,12 @@ var kinds = [...]rules{
 	KindExtend:   {check: checkExtend, alone: true, level: LevelFacts},
 
 	KindCompanyRefund: {check: checkTransfer, level: LevelCorrections},
-	KindHoldLink:      {check: checkMisplacedLink, level: LevelCorrections},
+	KindHoldLink:      {check: checkMisplaced, level: LevelCorrections},
 	KindIncrease:      {check: checkAdjustment, alone: true, level: LevelCorrections},
 	KindDecrease:      {check: checkAdjustment, alone: true, level: LevelCorrections},
 
 	KindPermanentText: {level: LevelControls},
+	KindCondition:     {check: checkMisplaced, level: LevelConditions},
 }
 
 // ID returns the operation's id.
@@ -138,12 +140,15 @@ func (r *Record) Touches(a shard.Account) bool {
 }
 
 // Operation is everything that is submitted under one id: 1 to MaxParts parts that take effect
-// atomically, then the link record of a refund or a forced capture, if any, and then any text. All
-// records but the last have FlagLinked. Every part has the operation's id.
+// atomically, then any conditions, then the link record of a refund or a forced capture, if any, and
+// then any text. All records but the last have FlagLinked. Every part has the operation's id.
 type Operation []Record
 
-// MaxParts is the most parts of an operation, not counting a link or text.
+// MaxParts is the most parts of an operation, not counting conditions, a link or text.
 const MaxParts = 16
+
+// MaxDigested is the most records of an operation without its text.
+const MaxDigested = MaxParts + MaxConditions + 1
 
 // First splits records into their first operation and the rest.
 func First(records []Record) (op Operation, rest []Record) {
@@ -166,15 +171,18 @@ func Operations(records []Record) int {
 // ID returns the operation's id.
 func (o Operation) ID() TransferID { return o[0].ID() }
 
-// Parts returns the records that name accounts and amounts: all but a link and the text.
+// Parts returns the records that name accounts and amounts: all but conditions, a link and text.
 func (o Operation) Parts() Operation {
 	if o = o.WithoutText(); len(o) > 1 && o[len(o)-1].isLink() {
-		return o[:len(o)-1]
+		o = o[:len(o)-1]
+	}
+	for len(o) > 1 && o[len(o)-1].kind() == KindCondition {
+		o = o[:len(o)-1]
 	}
 	return o
 }
 
-// WithoutText returns the records that the digest covers: the parts, and a link.
+// WithoutText returns the records that the digest covers: the parts, conditions and a link.
 func (o Operation) WithoutText() Operation {
 	n := len(o)
 	for n > 1 && o[n-1].kind() == KindText {
@@ -269,7 +277,16 @@ func Check(op Operation) Reason {
 				return ReasonBadFlags
 			}
 			continue
-		case i == len(parts): // the link
+		case i >= len(parts) && r.kind() == KindCondition && !r.isLink():
+			if i > len(parts) {
+				continue // checked with the first one
+			}
+			conditions := op.conditionRecords()
+			if reason := checkConditions(parts, conditions, i+len(conditions) < len(op)); reason != ReasonNone {
+				return reason
+			}
+			continue
+		case i >= len(parts): // the link
 			if reason := checkLink(parts, r, textFrom < len(op)); reason != ReasonNone {
 				return reason
 			}
@@ -309,6 +326,9 @@ func checkPart(r *Record, linked bool) Reason {
 	}
 	return kinds[r.kind()].check(r)
 }
+
+// checkMisplaced refuses a link or a condition where a part belongs.
+func checkMisplaced(*Record) Reason { return ReasonBadParts }
 
 // DigestOf returns the digest of the operation that consists of records. See Operation.Digest.
 func DigestOf(records ...Record) Digest {

@@ -108,8 +108,9 @@ func Remaining(paid, refunded Amount) Amount {
 	return Amount{}
 }
 
-// SettledFor returns the value of Command.Settled that lets a refund be refused for a reason even
-// though operations are prepared. Like SettledOnce, it names no account that can lack funds.
+// SettledFor returns the value of Command.Settled that lets a refund or a conditional payment be
+// refused for a reason even though operations are prepared.
+// Like SettledOnce, it names no account that can lack funds.
 func SettledFor(reason Reason) shard.Account { return SettledOnce + shard.Account(reason) }
 
 // DefersRefund reports whether a ResultDefer with this reason waits for a refund's payment or for its

@@ -17,6 +17,7 @@ type Routing struct {
 	// The last element stays zero, so that Side can be asked about the row of any refund's link.
 	sides   [MaxParts + 1][2]uint8
 	count   uint8  // of shards
+	last    uint8  // the shard of the conditions, as in sides; 0 if there are none
 	payers  uint32 // bit i is set if shards[i] is a payer shard
 	unknown shard.Account
 }
@@ -32,6 +33,7 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 		return r, ReasonNone
 	}
 	refund := op.link() != nil
+	whole := op
 	op = op.Parts()
 	if len(op) > MaxParts {
 		return r, ReasonBadParts
@@ -66,6 +68,10 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 		if op.debitsNet(a) {
 			r.payers |= 1 << (at - 1)
 		}
+	}
+	if len(op) < len(whole) && whole[len(op)].kind() == KindCondition {
+		home, _ := m.Shard(whole[len(op)].Debit())
+		r.last = uint8(slices.Index(r.Shards(), home) + 1)
 	}
 	return r, reason
 }
@@ -192,6 +198,10 @@ func (r *Routing) Pays(id shard.ID) bool {
 	i := slices.Index(r.Shards(), id)
 	return i >= 0 && r.payers&(1<<i) != 0
 }
+
+// VotesLast reports whether a shard has the accounts of the operation's conditions. It must be asked
+// after all other participants have voted YES, so that its vote is the commit point.
+func (r *Routing) VotesLast(id shard.ID) bool { return r.last != 0 && r.shards[r.last-1] == id }
 
 // Side returns the shard on which the debit or the credit side of a part happens. It is 0 for an
 // account that no shard has, and for the payee of a hold.

@@ -64,7 +64,7 @@ type scratch struct {
 	postings []posting
 	row      Row
 	read     Row // of operationAt and operationOf
-	parts    [MaxParts + 1]Record
+	parts    [MaxDigested]Record
 	votes    []int        // of applyFinishVotes
 	ahead    []Record     // of warmVotes
 	slots    []int32      // of warmAccounts and warmVotes

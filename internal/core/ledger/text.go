@@ -41,6 +41,7 @@ var reasonNames = [...]string{
 	ReasonMoved:             "moved",
 	ReasonPeriodLocked:      "period_locked",
 	ReasonMaxBalance:        "max_balance",
+	ReasonConditionFailed:   "condition_failed",
 }
 
 // String returns the stable text form, for example "insufficient_funds"; "none" for ReasonNone.

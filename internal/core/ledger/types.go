@@ -56,6 +56,7 @@ const (
 	ReasonMoved             Reason = 31 // a split moved the transfer to another shard: this is not its outcome
 	ReasonPeriodLocked      Reason = 32 // its effective date is in a period that is locked
 	ReasonMaxBalance        Reason = 33 // it would take a payee above its maximum balance
+	ReasonConditionFailed   Reason = 34 // a balance is outside the bounds of a condition
 )
 
 // Digest is the SHA-256 hash of an operation's content, that is, of all its records except text.

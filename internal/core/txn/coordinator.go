@@ -100,6 +100,9 @@ const MaxActions = 3
 // with the first. If all payer shards were asked at once, two transfers could each reserve money on
 // one of them and be refused on the other, and neither would be paid (models/order.pml).
 //
+// If the transfer has conditions, their shard is asked after all others, whether it pays or not. Its
+// vote is then the commit point, so the conditions hold at that instant (models/conditions.pml).
+//
 // A Coordinator is not safe for concurrent use. Its methods append actions to the slice that is
 // passed in, and return it. The caller must:
 //
@@ -267,7 +270,8 @@ func (c *Coordinator) Start(actions []Action) []Action {
 }
 
 // ask requests the votes that may be requested now and have not been yet. A payer shard is asked
-// only after all earlier payer shards have answered.
+// only after all earlier payer shards have answered, and the shard of the conditions only after all
+// others have.
 func (c *Coordinator) ask(actions []Action) []Action {
 	if c.phase != phaseVote {
 		return actions
@@ -279,7 +283,11 @@ func (c *Coordinator) ask(actions []Action) []Action {
 	members, turn := c.roster.members(), c.roster.turn()
 	for i, s := range c.Participants() {
 		m := &members[i]
-		if !m.asked && (!m.pays || m.turn <= turn) {
+		due := !m.pays || m.turn <= turn
+		if m.last {
+			due = c.roster.onlyLastMissing()
+		}
+		if due && !m.asked {
 			m.asked = true
 			actions = append(actions, Action{Kind: kind, Shard: s})
 		}

@@ -1,6 +1,8 @@
 package txn
 
 import (
+	"slices"
+
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -10,6 +12,7 @@ type member struct {
 	// fact is what the participant has reported, or FactNone if its vote is not known.
 	fact  ledger.Fact
 	pays  bool // it is a payer shard
+	last  bool // it has the accounts of the transfer's conditions
 	asked bool // it has been sent the transfer, or an inquiry with poison
 	// votedEarlier is set if it had voted YES before this coordinator's request arrived.
 	votedEarlier bool
@@ -47,7 +50,7 @@ func (r *roster) init(routing *ledger.Routing) {
 		r.many = &longRoster{members: make([]member, n), shards: make([]shard.ID, n), blocks: make([]*Block, n)}
 	}
 	for i, s := range routing.Shards() {
-		r.shards()[i], r.members()[i] = s, member{pays: routing.Pays(s), turn: uint8(i)}
+		r.shards()[i], r.members()[i] = s, member{pays: routing.Pays(s), last: routing.VotesLast(s), turn: uint8(i)}
 	}
 }
 
@@ -93,11 +96,17 @@ func (r *roster) payers() (n int) {
 	return n
 }
 
-// turn returns the turn of the first payer shard whose vote is not known, or r.count if there is none.
+// onlyLastMissing reports whether every member has answered, except for the one that is asked last.
+func (r *roster) onlyLastMissing() bool {
+	return !slices.ContainsFunc(r.members(), func(m member) bool { return !m.last && m.fact == ledger.FactNone })
+}
+
+// turn returns the turn of the first payer shard whose vote is not known, or r.count if there is
+// none. The member that is asked last takes no turn.
 func (r *roster) turn() uint8 {
 	first := r.count
 	for _, m := range r.members() {
-		if m.owesVote() {
+		if m.owesVote() && !m.last {
 			first = min(first, m.turn)
 		}
 	}

@@ -19,8 +19,9 @@ type Settlement struct {
 	// Seq numbers a participant's settlements in the order in which they began.
 	Seq uint64
 
-	firstAskSeq uint64 // Seq of the first Ask that was sent after the settlement began
-	remaining   int    // number of transfers that it still waits for
+	firstAskSeq   uint64 // Seq of the first Ask that was sent after the settlement began
+	remaining     int    // number of transfers that it still waits for
+	untilFinished bool   // an undecided transfer does not count; see AwaitAny
 }
 
 // Settle begins a settlement. Ids that are not prepared count as finished. When the settlement has
@@ -46,6 +47,15 @@ func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 	if s.remaining == 0 {
 		p.settled = append(p.settled, s)
 	}
+	return s
+}
+
+// AwaitAny is like Settle, but the settlement ends as soon as one of the transfers is finished, and
+// not before. At least one of them must be prepared. It forces no outcome either.
+func (p *Participant) AwaitAny(ids []ledger.TransferID) *Settlement {
+	s := p.Settle(ids)
+	s.remaining = min(s.remaining, 1)
+	s.untilFinished = true
 	return s
 }
 
@@ -91,7 +101,7 @@ func (p *Participant) NotVoted(from shard.ID, seq uint64, id ledger.TransferID) 
 // releaseUndecided releases t from each settlement during which it is known to have been undecided.
 func (p *Participant) releaseUndecided(t *pending) {
 	t.settlements = slices.DeleteFunc(t.settlements, func(s *Settlement) bool {
-		if !p.wasUndecided(t, s) {
+		if s.untilFinished || !p.wasUndecided(t, s) {
 			return false
 		}
 		s.Undecided = append(s.Undecided, t.inquiry.ID)

@@ -13,6 +13,9 @@ import (
 // A transfer that lacks funds is not refused while other transfers are prepared on its account,
 // because their outcomes could make the money available. The leader defers it, settles those
 // transfers, and then proposes it again. See docs/internals/protocol/refusals.md.
+//
+// A payment whose conditions depend on prepared transfers is deferred in the same way. If settling
+// them is not enough, it waits until one of them ends (docs/internals/protocol/conditions.md).
 
 // maxDeferrals bounds how often one transfer is deferred. Another round is needed only if other
 // transfers have taken the money that it was waiting for.
@@ -32,12 +35,15 @@ type deferral struct {
 	// tally replaces funds if the transfer is a refund that waits for the outcome of the original
 	// payment or of other refunds. It is nil otherwise.
 	tally *ledger.RefundTally
+	// forConditions says that the transfer waits for its conditions, so neither of those is set.
+	forConditions bool
+	settled       shard.Account // Command.Settled of the entry that deferred it
 }
 
 // deferralOf returns a deferral for op, which is item i of a command. It copies op, whose memory is
 // reused for the next entry.
 func deferralOf(c *ledger.Command, i int, op ledger.Operation, w waiter) *deferral {
-	d := &deferral{op: slices.Clone(op), actor: c.Actors.At(i), waiter: w}
+	d := &deferral{op: slices.Clone(op), actor: c.Actors.At(i), waiter: w, settled: c.Settled}
 	if c.Kind == ledger.CmdPrepare {
 		d.digest = []ledger.Digest{c.Digests[i]}
 	}
@@ -59,17 +65,29 @@ func (r *Replica) deferItem(d *deferral, res *ledger.Result) {
 	}
 	d.account = res.Account
 	var prepared []ledger.TransferID
-	if res.Reason.DefersRefund() {
+	switch {
+	case res.Reason == ledger.ReasonConditionFailed:
+		d.forConditions = true
+		prepared = r.preparedOn(conditionAccounts(op))
+	case res.Reason.DefersRefund():
 		payment, _ := op.RefundOf()
 		d.tally, prepared = r.state.TallyFor(d.op), r.state.PreparedAbout(payment)
-	} else {
+	default:
 		d.funds = r.state.FundsFor(op, d.account)
 		prepared = r.state.PreparedOn(d.account)
 	}
 	r.settle(prepared, &settleWait{
 		kind: settleDeferral, call: w.call, timeoutTicks: deferTicks,
-		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func(silent shard.ID) { r.dropDeferral(d, silent) },
+		anyFinished: d.forConditions && d.settled == ledger.SettledFor(ledger.ReasonConditionFailed),
+		done:        func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func(silent shard.ID) { r.dropDeferral(d, silent) },
 	})
+}
+
+func conditionAccounts(op ledger.Operation) (accounts []shard.Account) {
+	for _, c := range op.Conditions() {
+		accounts = append(accounts, c.Account)
+	}
+	return accounts
 }
 
 // dropDeferral reports that this copy of the transfer was not applied and never will be. The id
@@ -96,12 +114,15 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 	if d.digest != nil {
 		c.Kind = ledger.CmdPrepare
 	}
-	if d.tally != nil {
+	switch {
+	case d.forConditions:
+		c.Settled = ledger.SettledFor(ledger.ReasonConditionFailed)
+	case d.tally != nil:
 		c.Settled = r.settledForRefund(d, s)
-	} else if r.surelyShort(d, s) {
+	case r.surelyShort(d, s):
 		c.Settled = d.account
 		invariant.Sometimes("replica: proposed a deferred transfer again, to be refused if short")
-	} else {
+	default:
 		if d.op.AwaitsAmount() || d.op.UpTo() {
 			c.Settled = ledger.SettledOnce
 		}

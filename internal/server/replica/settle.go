@@ -55,6 +55,8 @@ type settleWait struct {
 	// needs is silent. It gets that shard, or 0. If it is nil, the wait has no limit.
 	giveUp       func(silent shard.ID)
 	timeoutTicks uint64
+	// anyFinished waits until one of the transfers is finished, even if all are undecided now.
+	anyFinished bool
 }
 
 // settling tracks the requests that wait for settlements. It is empty on a follower.
@@ -113,7 +115,11 @@ func (r *Replica) settle(prepared []ledger.TransferID, w *settleWait) {
 	}
 	s := &r.settling
 	w.since = r.Group.Now()
-	s.waits[r.lead.participant.Settle(prepared)] = w
+	if w.anyFinished {
+		s.waits[r.lead.participant.AwaitAny(prepared)] = w
+	} else {
+		s.waits[r.lead.participant.Settle(prepared)] = w
+	}
 	s.count[w.kind]++
 	s.transfers[w.kind] += len(prepared)
 }

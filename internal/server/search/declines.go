@@ -87,8 +87,8 @@ func (m *matcher) matchDecline(a *ledger.Archive, found *view.Match) bool {
 		return false
 	}
 	found.Before = before
-	for _, r := range a.Rows(position, len(found.Operation.Parts())) {
-		if r.Account != 0 { // only the rows of the parts that name the account have it
+	for _, r := range a.Rows(position, len(found.Operation.WithoutText())) {
+		if r.Account != 0 { // only the rows that name the account have it
 			found.Cause = r.Account
 			found.Available = r.Available
 			break

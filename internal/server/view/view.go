@@ -155,6 +155,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *serverapi.ShardTrans
 		op, content := o.Operation(), ledger.TransferOf(&o.Record)
 		t.UserData, t.Code = op.UserData(), content.Code
 		t.RefundLegs = legNumbers(op)
+		t.Conditions = serverapi.ConditionsOf(op)
 		route, _ := v.State.Route(op)
 		if op.IsCompanyRefund() {
 			t.TextShard = int(route.TextShard())
@@ -299,6 +300,9 @@ func entryOf(row *ledger.Row) serverapi.Entry {
 			TimeNs: e.TimeNs, Epoch: e.Epoch, Later: e.Later, Outcome: e.Outcome,
 			Text: ledger.Operation{row.Record}.PermanentText(),
 		}
+	case t.Kind == ledger.KindCondition:
+		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
+		e.Text = "has a condition on account " + t.Debit.String()
 	case t.Kind == ledger.KindHoldLink:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = "captures hold " + t.ID.String()

@@ -71,6 +71,7 @@ var table = map[string]Row{
 	"bad_currency":       {RecordedYes, AppliedNo, RetryNew, 422, "An account has a different currency"},
 	"no_debits":          {RecordedYes, AppliedNo, RetryNew, 422, "The account does not allow outgoing payments"},
 	"max_balance":        {RecordedYes, AppliedNo, RetryNew, 422, "The payee would exceed its maximum balance"},
+	"condition_failed":   {RecordedYes, AppliedNo, RetryNew, 422, "A balance did not meet the payment's condition"},
 	"no_credits":         {RecordedYes, AppliedNo, RetryNew, 422, "The account does not allow incoming payments"},
 	"too_many_shards":    {RecordedYes, AppliedNo, RetryNew, 422, "A transfer over more than two clusters needs a finished upgrade"},
 	"payers_apart":       {RecordedYes, AppliedNo, RetryNew, 422, "A transfer with payers on several clusters needs a finished upgrade"},

@@ -57,7 +57,7 @@ func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[le
 // found. It starts a little before from, in case an operation with several rows straddles the
 // boundary.
 func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.TransferID]bool, found map[ledger.TransferID]ledger.Commit) error {
-	from -= min(from, ledger.MaxParts+1) // a refund has a link after its parts
+	from -= min(from, ledger.MaxDigested)
 	var op ledger.Operation
 	var first ledger.Row
 	take := func() {
