@@ -86,7 +86,11 @@ func (o Operation) WithConditions(conditions []Condition) Operation {
 	}
 	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.Debit(), b.Debit()) })
 	parts := len(o.Parts())
-	return Link(slices.Concat(o[:parts], records, o[parts:])...)
+	o = Link(slices.Concat(o[:parts], records, o[parts:])...)
+	if link := o.link(); link != nil {
+		link[linkConditionsOffset] = byte(len(records))
+	}
+	return o
 }
 
 // conditionRecords returns the records between the parts and the link or text.

@@ -40,10 +40,11 @@ func (o Operation) HoldLink() (l HoldLink, ok bool) {
 	return o[len(o)-1].holdLink(), true
 }
 
-// checkLink checks the link that follows the parts. more says that text follows the link.
-func checkLink(parts Operation, link *Record, more bool) Reason {
+// checkLink checks the link that follows the parts and a number of conditions. more says that text
+// follows the link.
+func checkLink(parts Operation, conditions int, link *Record, more bool) Reason {
 	if link.kind() != KindHoldLink {
-		return checkRefund(parts, link, more)
+		return checkRefund(parts, conditions, link, more)
 	}
 	want := link.holdLink().record(&parts[0])
 	if more {

@@ -287,7 +287,7 @@ func Check(op Operation) Reason {
 			}
 			continue
 		case i >= len(parts): // the link
-			if reason := checkLink(parts, r, textFrom < len(op)); reason != ReasonNone {
+			if reason := checkLink(parts, i-len(parts), r, textFrom < len(op)); reason != ReasonNone {
 				return reason
 			}
 			continue

@@ -31,6 +31,10 @@ func refundLink(first *Record, payment TransferID, legs uint16) Record {
 // linkReversal is set in the low byte of a link's code if the refund is a reversal.
 const linkReversal = 1
 
+// linkConditionsOffset is where a link has the number of its refund's conditions, so that the link's
+// row alone tells where the refund begins.
+const linkConditionsOffset = codeOffset + 1
+
 // AsReversal returns a copy of a refund that is marked as a reversal: its caller asked for all that
 // was left, not for these amounts. The mark decides nothing, but lets a retry recognise its request.
 func (o Operation) AsReversal() Operation {
@@ -137,10 +141,11 @@ func NewRefund(id TransferID, payment Operation, amounts []Amount) (Operation, R
 
 // checkRefund is the part of Check that applies to an operation with a refund link. more says that
 // text follows the link.
-func checkRefund(parts Operation, link *Record, more bool) Reason {
+func checkRefund(parts Operation, conditions int, link *Record, more bool) Reason {
 	legs := uint16(link.data())
 	want := refundLink(&parts[0], link.ID(), legs)
 	want[codeOffset] = link[codeOffset] & linkReversal
+	want[linkConditionsOffset] = byte(conditions)
 	if more {
 		want[62] |= byte(FlagLinked)
 	}

@@ -57,9 +57,11 @@ func RowRefundKey(row []byte, position uint64) (key RefundKey, ok bool) {
 	return refundKey((*Record)(row), position), true
 }
 
-// refundKey returns the key of the link at a position. One row per leg precedes it.
+// refundKey returns the key of the link at a position. One row for each leg and each condition
+// precedes it.
 func refundKey(link *Record, position uint64) RefundKey {
-	return RefundKey{Payment: link.ID(), Position: position - uint64(bits.OnesCount64(link.data()))}
+	before := bits.OnesCount64(link.data()) + int(link[linkConditionsOffset])
+	return RefundKey{Payment: link.ID(), Position: position - uint64(before)}
 }
 
 // keepsLeg reports whether this shard is the keeper of a leg that a refund names. For a refund, the

@@ -17,6 +17,7 @@ type omission struct{ fields, in, except, why string }
 
 var omissions = []omission{
 	{`Refund.(Owner|Allow)|HoldSeconds`, unsent, ``, "they are not data of the sender"},
+	{`\.Conditions`, unsent, ``, "they reveal balances, so only the lookup of a payment has them; its own tests check that"},
 	{`Refund.(CompanyParts|LeaveCompanyParts|Restricted)`, `.`, ``, "outputs have the resulting parts"},
 	{`\.All|Hold.UpTo|Hold.For`, `.`, ``, "outputs have the resulting amount or expiry"},
 	{`UserData|\.Code`, `.`, `GetTransfer|get-transfer {key} json`, "only Go can set them; metadata serves all interfaces"},
