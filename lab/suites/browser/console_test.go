@@ -36,7 +36,8 @@ func TestConsole(t *testing.T) {
 			{"label", testLabel}, {"nine places", testNinePlaces}, {"inspection", testInspection}, {"consensus", testConsensusWithoutDemo},
 			{"true words", testTrueWords}, {"typed amounts", testTypedAmounts}, {"finding", testFinding},
 			{"downloads", testDownloads}, {"going back", testGoingBack},
-			{"once", testOnce}, {"release", testRelease}, {"unfinished payments", testUnfinishedPayments}, {"refund right", testUnfinishedWithoutTheRightToCancel},
+			{"once", testOnce}, {"two users", testTwoUsers}, {"repeated press", testRepeatedPress}, {"forced capture", testForcedCapture},
+			{"release", testRelease}, {"unfinished payments", testUnfinishedPayments}, {"refund right", testUnfinishedWithoutTheRightToCancel},
 			{"sessions", testSessions}, {"shop figures", testShopFigures}, {"roles", testRoles}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })

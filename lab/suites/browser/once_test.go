@@ -227,20 +227,44 @@ func (f moneyForm) noticesAColleague(p *page, d deal) {
 
 // testRelease has the one form that moves money without an id.
 func testRelease(p *page, b *proxiedBank) {
-	for name, network := range map[string]fault{"request": lostRequests, "response": lostResponses} {
-		p.run(name, func(p *page) {
+	raise := func(p *page, d deal) { b.put(p.t, "holds/"+d.name+"/adjustments/"+d.name+"-up", `{"increase":"1500"}`) }
+	for _, c := range []struct {
+		name       string
+		network    fault
+		raised     bool // between the two presses
+		says, want string
+	}{
+		{"request", lostRequests, false, "Released 30.00 EUR.", "15000 5000"},
+		{"response", lostResponses, false, "The hold has ended in the meantime: released.", "15000 5000"},
+		{"raised", lostRequests, true, "45.00 EUR is held now. Nothing was sent.", "10500 5000"},
+	} {
+		p.run(c.name, func(p *page) {
 			d := newDeal(p, b)
 			p.visit("#/holds/" + d.name)
 			p.press("Release")
-			b.set(network)
+			b.set(c.network)
 			p.press("Release 30.00 EUR")
 			p.shows("502")
 			b.set(noFault)
+			if c.raised {
+				raise(p, d)
+			}
 			p.press("Release 30.00 EUR")
-			p.shows("Released 30.00 EUR.")
-			d.has(p, "15000 5000")
+			p.shows(c.says)
+			d.has(p, c.want)
 		})
 	}
+	p.run("raised on its way", func(p *page) {
+		d := newDeal(p, b)
+		p.visit("#/holds/" + d.name)
+		p.press("Release")
+		b.set(heldRequests)
+		p.press("Release 30.00 EUR")
+		pass := b.awaitHeld(p.t)
+		raise(p, d)
+		pass()
+		p.shows("The hold was changed while the release was on its way. Released 45.00 EUR.")
+	})
 	p.run("captured", func(p *page) {
 		d := newDeal(p, b)
 		p.visit("#/holds/" + d.name)

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // fault is what the network does to the browser's requests.
@@ -20,6 +21,7 @@ const (
 	lostRequests        // no PUT reaches the bank
 	lostResponses       // every PUT reaches the bank, but the browser gets a proxy's error
 	offline             // no request reaches the bank
+	heldRequests        // every PUT waits until the test lets it go on
 )
 
 // proxiedBank is a bank that the browser reaches through a proxy, which can lose messages.
@@ -27,6 +29,7 @@ type proxiedBank struct {
 	*bank
 	fault atomic.Int32
 	lost  atomic.Pointer[lostRequest] // the latest that lostRequests has kept from the bank
+	held  chan func()                 // each function passes on a request that heldRequests has stopped
 }
 
 type lostRequest struct{ path, body string }
@@ -38,12 +41,22 @@ func (b *proxiedBank) startProxy(t *testing.T) (address string) {
 	must(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	b.held = make(chan func(), 2)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch f := fault(b.fault.Load()); {
 		case f == offline:
 			panic(http.ErrAbortHandler)
 		case f == noFault || r.Method != http.MethodPut:
 			proxy.ServeHTTP(w, r)
+			return
+		case f == heldRequests:
+			passed := make(chan struct{})
+			b.held <- func() { close(passed) }
+			select {
+			case <-passed:
+				proxy.ServeHTTP(w, r)
+			case <-t.Context().Done():
+			}
 			return
 		case f == lostResponses:
 			proxy.ServeHTTP(httptest.NewRecorder(), r)
@@ -55,6 +68,17 @@ func (b *proxiedBank) startProxy(t *testing.T) (address string) {
 	}))
 	t.Cleanup(server.Close)
 	return server.URL
+}
+
+// awaitHeld waits until heldRequests has stopped a request, and returns the function that passes it on.
+func (b *proxiedBank) awaitHeld(t *testing.T) (pass func()) {
+	t.Helper()
+	select {
+	case pass = <-b.held:
+	case <-time.After(bound):
+		t.Fatal("the browser has sent no request")
+	}
+	return pass
 }
 
 // deliverLate lets the latest lost request reach the bank after all, and returns its status.

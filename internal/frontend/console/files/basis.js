@@ -28,6 +28,18 @@ export const basisOf = (hold, payments = []) => ({
 });
 
 /**
+ * Returns a text that changes with each committed refund of a payment, and never repeats.
+ * @param {api.Transfer} payment
+ */
+export const paymentVersion = ({ key, refunds }) => `refund ${key} ${(refunds ?? []).filter((refund) => refund.status === "committed").length}`;
+
+/**
+ * Returns a text that changes with each capture and adjustment of a hold, and never repeats.
+ * @param {api.Hold} hold
+ */
+export const holdVersion = ({ key, from, captured, adjustments }) => `hold ${key} ${from} ${captured} ${adjustments?.at(-1)?.key ?? ""}`;
+
+/**
  * Reads an order again, and says in a sentence what has changed, or returns "". Throws a Problem if
  * it cannot read all of it.
  * @param {Basis} basis

@@ -55,7 +55,8 @@ export function openDialog({ title, intro, body, submit, extra, closeLabel = "Ca
     dialog.remove();
   };
   const leave = button("cancel", closeLabel, close);
-  const form = el("form", {}, el("h2", { id: "dialog-title" }, title), intro && el("p", {}, intro), body, status, el("div", "line", submit, extra, leave));
+  const heading = el("h2", { id: "dialog-title" }, title);
+  const form = el("form", {}, heading, intro && el("p", {}, intro), body, status, el("div", "line", submit, extra, leave));
   const dialog = el("dialog", { "aria-labelledby": "dialog-title" }, form);
   submit.classList.add("main");
 
@@ -89,7 +90,34 @@ export function openDialog({ title, intro, body, submit, extra, closeLabel = "Ca
   document.body.append(dialog);
   dialog.showModal();
   opened?.();
+  ignoreRepeatedPress(form, heading);
   return { run: send, close };
+}
+
+/**
+ * Keeps the key or click that has opened a form from also sending it when it is repeated. Enter
+ * counts only after the user has done something else in the form.
+ * @param {HTMLFormElement} form
+ * @param {HTMLElement} heading takes the first focus from a button, which the space bar would press
+ */
+function ignoreRepeatedPress(form, heading) {
+  if (document.activeElement instanceof HTMLButtonElement) {
+    heading.tabIndex = -1;
+    heading.focus();
+  }
+  let isUsed = false;
+  for (const type of ["input", "pointerdown"]) form.addEventListener(type, () => { isUsed = true; });
+  form.addEventListener("keydown", (event) => {
+    if (event.key !== "Enter") isUsed = true;
+    else if (!isUsed || event.repeat) event.preventDefault();
+  });
+  let clicks = 0;
+  form.addEventListener("click", (event) => {
+    clicks++;
+    if (event.detail <= clicks) return; // otherwise the series of clicks began outside the form
+    event.preventDefault();
+    event.stopPropagation();
+  }, { capture: true });
 }
 
 /**

@@ -1,9 +1,9 @@
 // The dialogs that place, capture, adjust, extend and release a hold.
 
 import { call, invalid, prepare } from "./api.js";
-import { basisOf } from "./basis.js";
+import { basisOf, holdVersion } from "./basis.js";
 import { confirmation, openDialog, Warning } from "./dialog.js";
-import { button, el, input, labelled, update } from "./dom.js";
+import { button, dot, el, input, labelled, update } from "./dom.js";
 import { localTime, moment, money, moneyIn } from "./format.js";
 import { requireUnchanged, sendOnce } from "./once.js";
 import { describePart, toPart } from "./pay.js";
@@ -109,20 +109,24 @@ function openExtendDialog(hold) {
 /** @param {api.Hold} hold */
 const alreadyEnded = (hold) => new Warning(`Nothing changed, because the hold has already ended: ${holdEnd(hold)}.`);
 
-/** @param {api.Hold} hold */
+/**
+ * A release has no id and no amount, so the bank cannot refuse it if the hold has changed. The hold is
+ * read again before every attempt.
+ * @param {api.Hold} hold
+ */
 function openReleaseDialog(hold) {
   const payer = shortName(hold.from, hold.currency);
-  let sent = false; // the change may then be this dialog's own
   openMoneyDialog({
     subject: hold.key,
     title: "Release the hold?",
     intro: `The money becomes available to ${payer} again, and can no longer be captured.`,
     submit: button("confirm-release", `Release ${moneyIn(hold.rest, hold.currency)}`, null),
     async run({ signal }) {
-      if (!sent) await requireUnchanged(basisOf(hold), signal);
-      sent = true;
+      await requireUnchanged(basisOf(hold), signal);
       const after = await call("PUT", "/v1/holds/{id}/release", { path: { id: hold.key }, query: { from: hold.from }, signal });
-      return after.ended_by === "released" ? `Released ${moneyIn(after.rest, after.currency)}.` : alreadyEnded(after);
+      if (after.ended_by !== "released") return alreadyEnded(after);
+      const released = `Released ${moneyIn(after.rest, after.currency)}.`;
+      return after.rest === hold.rest ? released : new Warning(`The hold was changed while the release was on its way. ${released}`);
     },
   });
 }
@@ -133,11 +137,23 @@ function openCaptureDialog(hold) {
   const field = input("amount", { inputmode: "decimal", required: true, value: money(hold.rest, currency) });
   const reference = input("reference", { maxlength: 140, value: hold.reference });
   const terms = termsFields({ overdraw: false });
+  const label = el("span");
+  const beyond = el("p", { role: "status" });
+  const preview = () => {
+    const { force } = terms.read();
+    const excess = (previewAmount(field.value, currency) ?? 0n) - BigInt(hold.rest); // eslint-disable-line amounts/no-arithmetic -- only the form knows the typed amount
+    update(label, force ? `Amount (${money(hold.rest, currency)} is held)` : `Amount (up to ${money(hold.rest, currency)})`);
+    update(beyond, dot("warn", `${moneyIn(excess, currency)} is beyond the hold. ${shortName(from, currency)} pays it too, even without sufficient funds.`));
+    beyond.hidden = !force || excess <= 0n;
+  };
+  field.addEventListener("input", preview);
+  if (terms.element) terms.element.addEventListener("input", preview);
+  preview();
   openMoneyDialog({
     subject: key,
     title: "Capture from the hold",
-    intro: `${shortName(from, currency)} pays ${shortName(to, currency)}. The rest stays held.`,
-    body: [labelled(`Amount (up to ${money(hold.rest, currency)})`, el("span", "money", field, el("span", {}, currency))), labelled("Reference", reference), terms.element],
+    intro: `${shortName(from, currency)} pays ${shortName(to, currency)}. What is not captured stays held.`,
+    body: [labelled(label, el("span", "money", field, el("span", {}, currency))), beyond, labelled("Reference", reference), terms.element],
     submit: confirming(button("confirm-capture", "Capture", null), field, currency),
     opened: () => { field.select(); },
     async run(progress) {
@@ -145,11 +161,11 @@ function openCaptureDialog(hold) {
       const { effective_date, force } = terms.read();
       if (!force && amount > BigInt(hold.rest)) throw tooMuch(hold);
       const body = { amount: String(amount), reference: reference.value.trim() || undefined, effective_date, force, to: force && to };
-      await sendOnce((capture) => ({
+      await sendOnce((capture, metadata) => ({
         kind: "capture", subject: key, basis: basisOf(hold), parts: [{ from, to, amount: body.amount, currency }],
-        prepared: prepare("PUT", "/v1/holds/{id}/captures/{capture}", { path: { id: key, capture }, query: { from }, body }),
+        prepared: prepare("PUT", "/v1/holds/{id}/captures/{capture}", { path: { id: key, capture }, query: { from }, body: { ...body, metadata } }),
         description: `capture of ${moneyIn(amount, currency)} from ${nameOf(hold)}`,
-      }), progress);
+      }), progress, holdVersion(hold));
       return `Captured ${moneyIn(amount, currency)}.`;
     },
   });
@@ -180,11 +196,11 @@ function openAdjustDialog(hold, direction) {
       if (!increases && amount === BigInt(hold.rest)) ending.require("End the hold permanently", "That is all that is held, so the hold would end. Confirm it above.");
       const change = increases ? { increase: String(amount), force: force.checked || undefined } : { decrease: String(amount) };
       const body = { ...change, reference: reference.value.trim() || undefined };
-      const applied = await sendOnce((adjustment) => ({
+      const applied = await sendOnce((adjustment, metadata) => ({
         kind: "adjustment", subject: key, basis: basisOf(hold), parts: [{ from, to, amount: "", currency }],
-        prepared: prepare("PUT", "/v1/holds/{id}/adjustments/{adjustment}", { path: { id: key, adjustment }, query: { from }, body }),
+        prepared: prepare("PUT", "/v1/holds/{id}/adjustments/{adjustment}", { path: { id: key, adjustment }, query: { from }, body: { ...body, metadata } }),
         description: `${direction} by ${moneyIn(amount, currency)} of ${nameOf(hold)}`,
-      }), progress);
+      }), progress, holdVersion(hold));
       return `${verb}d the hold by ${moneyIn(applied[direction] ?? "0", currency)}.`;
     },
   });

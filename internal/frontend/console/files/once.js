@@ -2,9 +2,14 @@
 //
 // A request is stored with its id before it is sent, and removed when its outcome is known. Until
 // then it is unfinished. It outlives the tab, and only its own dialog or the user sends it again.
+//
+// A request that changes an order takes its id from the version of the order that its form showed.
+// All users who saw that version send the same id, so the bank commits at most one of their requests.
+// Two of them can be identical, so each has a random mark in its metadata, which says whose it was.
 
-import { asProblem, find, invalid, Problem, send } from "./api.js";
+import { asProblem, find, invalid, orNull, Problem, send } from "./api.js";
 import { changeSince } from "./basis.js";
+import { derivedID, newID } from "./ids.js";
 import { explainRefusal } from "./refusal.js";
 import { clientServer, session } from "./session.js";
 
@@ -22,8 +27,18 @@ import { clientServer, session } from "./session.js";
 
 /**
  * @template [T=unknown]
- * @typedef {Draft<T> & {id: string, sentMs: number}} Request
+ * @typedef {Draft<T> & {id: string, mark: string, sentMs: number}} Request
  */
+
+/**
+ * @template T
+ * @typedef {(id: string, metadata: Record<string, string>) => Draft<T>} Create
+ */
+
+/** @typedef {{status: string, metadata?: Record<string, string>}} Stored what the bank has under an id */
+
+/** The key of a request's mark in its metadata. */
+export const markKey = "console_request";
 
 /** Says that a request is unfinished, and why its dialog has stopped sending it. */
 export class Unfinished extends Problem {
@@ -62,18 +77,50 @@ export function forget(request) {
  * Sends a new request, and retries it for a minute. Throws a Problem, which is Unfinished if this
  * request or an earlier one with its subject is.
  * @template T
- * @param {(id: string) => Draft<T>} create
+ * @param {Create<T>} create
  * @param {import("./dialog.js").Progress} progress
+ * @param {string} [version] of the order that the request changes
  */
-export async function sendOnce(create, progress) {
-  const id = newID();
-  const request = { ...create(id), id, sentMs: Date.now() };
+export async function sendOnce(create, progress, version) {
+  const request = await newRequest(create, version, progress.signal);
   await requireUnchanged(request.basis, progress.signal);
   const earlier = unfinishedRequests().find((r) => r.subject === request.subject);
   if (earlier) throw new Unfinished(earlier, `Your ${request.description} was not sent. Settle this one first.`);
-  localStorage.setItem(keyPrefix() + id, JSON.stringify(request));
+  localStorage.setItem(keyPrefix() + request.id, JSON.stringify(request));
   return deliver(request, false, progress);
 }
+
+/**
+ * Returns a request with the first id of a version that the bank has not refused. It never skips an id
+ * that has committed or still may. Check the order afterwards.
+ * @template T
+ * @param {Create<T>} create
+ * @param {string | undefined} version
+ * @param {AbortSignal} signal
+ * @returns {Promise<Request<T>>}
+ */
+async function newRequest(create, version, signal) {
+  const mark = newID();
+  for (let attempt = 1; ; attempt++) {
+    const id = version ? derivedID(`${attempt} ${version}`) : mark;
+    const stored = version ? await orNull(find("/v1/transfers/{id}", { path: { id }, signal })) : null;
+    if (stored?.status !== "aborted") return { ...create(id, { [markKey]: mark }), id, mark, sentMs: Date.now() };
+  }
+}
+
+/**
+ * Reports whether another request has reached the bank under a request's id. If the text has been
+ * erased, the request may be this one.
+ * @param {unknown} stored a Stored, or the response to the request
+ * @param {Request} request
+ */
+function isAnother(stored, { mark }) {
+  const storedMark = /** @type {Stored} */ (stored).metadata?.[markKey];
+  return storedMark !== undefined && storedMark !== mark;
+}
+
+/** @param {Request} request whose id another request has used */
+export const overtaken = ({ kind }) => `The order has changed, or another request is changing it. Your ${kind} was not made.`;
 
 /**
  * Throws a Problem unless the order is complete, and still as the user saw it.
@@ -108,10 +155,16 @@ export async function deliver(request, sentBefore, { say, signal }) {
       try {
         if (isRetry) await requireStillWanted(request, signal);
         const response = await send(request.prepared, signal);
+        if (isAnother(response, request)) throw new Problem({ code: "id_conflict" });
         forget(request);
         return response;
       } catch (error) {
         const problem = asProblem(error);
+        if (problem.fields.code === "id_conflict" || problem.fields.code === "reference_differs") {
+          forget(request);
+          dispatchEvent(new Event("bankchange"));
+          throw invalid(`${overtaken(request)} Close this dialog, and check the order.`);
+        }
         const isTurnedAway = !isRetry && !problem.temporary && (problem.fields.status ?? 0) < 500;
         if (problem.fields.applied === "no" || isTurnedAway) {
           forget(request);
@@ -144,21 +197,33 @@ async function requireStillWanted(request, signal) {
 }
 
 /**
- * Returns what the bank has under a request's id, or null. The request may then still be on its way.
+ * Returns what has become of a request, or null. It may then still be on its way.
  * @param {Request} request
  * @param {AbortSignal} signal
- * @returns {Promise<string | null>} committed, aborted or in-doubt
+ * @returns {Promise<string | null>} committed, aborted, in-doubt or overtaken
  */
-export async function outcomeOf({ kind, id, basis, parts }, signal) {
+export async function outcomeOf(request, signal) {
+  const stored = await storedUnder(request, signal);
+  if (stored && isAnother(stored, request)) return stored.status === "committed" ? "overtaken" : null;
+  return stored?.status ?? null;
+}
+
+/**
+ * @param {Request} request
+ * @param {AbortSignal} signal
+ * @returns {Promise<Stored | null>}
+ */
+async function storedUnder({ kind, id, basis, parts }, signal) {
   if (kind === "hold") {
     const hold = await find("/v1/holds/{id}", { path: { id }, query: { from: parts[0].from }, signal });
-    return hold && (hold.placed_at ? "committed" : "aborted");
+    return hold && { status: hold.placed_at ? "committed" : "aborted" };
   }
-  if (kind === "adjustment" && basis?.hold) {
+  if (kind !== "refund" && basis?.hold) {
     const hold = await find("/v1/holds/{id}", { path: { id: basis.hold.key }, query: { from: basis.hold.from }, signal });
-    if (hold?.adjustments?.some((adjustment) => adjustment.id === id)) return "committed";
+    const adjustment = hold?.adjustments?.find((a) => a.id === id);
+    if (adjustment) return { ...adjustment, status: "committed" };
   }
-  return (await find("/v1/transfers/{id}", { path: { id }, signal }))?.status ?? null;
+  return find("/v1/transfers/{id}", { path: { id }, signal });
 }
 
 /** @param {number} ms @param {AbortSignal} signal */
@@ -168,13 +233,4 @@ async function pause(ms, signal) {
     signal.addEventListener("abort", resolve);
   });
   signal.throwIfAborted();
-}
-
-/** Returns a new ULID: 48 bits of time and 80 random bits. */
-function newID() {
-  const alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-  let id = "";
-  for (let t = Date.now(), i = 0; i < 10; i++, t = Math.floor(t / 32)) id = alphabet[t % 32] + id;
-  for (const byte of crypto.getRandomValues(new Uint8Array(16))) id += alphabet[byte % 32];
-  return id;
 }

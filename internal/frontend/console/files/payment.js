@@ -5,6 +5,7 @@ import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, listAmount, update } from "./dom.js";
 import { byActor, moment, money, moneyIn, reasonText, signed, when } from "./format.js";
 import { holdButtons } from "./holdforms.js";
+import { markKey } from "./once.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { openRefundDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
@@ -260,7 +261,7 @@ function textCard({ key, hold }, transfers) {
   /** @type {Map<string, Set<string>>} the values of each field and metadata key */
   const texts = new Map();
   for (const [name, value] of records.flatMap((r) => [["Reference", r.reference ?? ""], ["Value date", r.date ?? ""], ...Object.entries(r.metadata ?? {})])) {
-    if (value) texts.set(name, (texts.get(name) ?? new Set()).add(value));
+    if (value && name !== markKey) texts.set(name, (texts.get(name) ?? new Set()).add(value));
   }
   const erase = () => {
     openDialog({

@@ -1,7 +1,7 @@
 // The dialogs that refund and reverse a payment. The API divides a refund over the parts.
 
 import { asProblem, invalid, prepare } from "./api.js";
-import { basisOf } from "./basis.js";
+import { basisOf, paymentVersion } from "./basis.js";
 import { button, dot, el, fill, input, labelled, select, update } from "./dom.js";
 import { money, moneyIn } from "./format.js";
 import { sendOnce } from "./once.js";
@@ -112,12 +112,12 @@ export const reversiblePayments = (payments) => payments.filter((payment) => {
  */
 async function sendRefund(order, { payment, body, total, parts, advise }, progress) {
   if (order.gap) throw invalid(`${order.gap} Nothing was sent. Close this dialog, and refund when the order is complete.`);
-  const refund = await sendOnce((id) => ({
+  const refund = await sendOnce((id, metadata) => ({
     kind: "refund", subject: order.key, basis: basisOf(order.hold, order.payments),
-    prepared: prepare("PUT", "/v1/transfers/{id}/refunds/{refund}", { path: { id: payment.key, refund: id }, body }),
+    prepared: prepare("PUT", "/v1/transfers/{id}/refunds/{refund}", { path: { id: payment.key, refund: id }, body: { ...body, metadata } }),
     description: `refund of ${total} of “${titleOf(payment)}” to ${summarize(payment).payers}`,
     parts: parts.map((p) => ({ ...p, from: p.to, to: p.from })),
-  }), progress);
+  }), progress, paymentVersion(payment));
   const { amount, currency, exchange } = summarize(refund);
   const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
   const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between company accounts, and was not refunded.`);

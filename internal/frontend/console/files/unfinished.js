@@ -4,7 +4,7 @@ import { asProblem, call, orNull } from "./api.js";
 import { openDialog, Warning } from "./dialog.js";
 import { button, byID, dot, el, fill, update } from "./dom.js";
 import { counted, moment, moneyIn } from "./format.js";
-import { deliver, forget, outcomeOf, Unfinished, unfinishedRequests } from "./once.js";
+import { deliver, forget, outcomeOf, overtaken, Unfinished, unfinishedRequests } from "./once.js";
 import { may, session } from "./session.js";
 
 /** @typedef {import("./once.js").Request} Request */
@@ -87,8 +87,9 @@ function openUnfinishedDialog(request, { why, later } = {}) {
 async function finish(request, progress) {
   // The lookup also settles a request that the user may no longer send.
   const outcome = await orNull(outcomeOf(request, progress.signal));
-  if (outcome === "committed" || outcome === "aborted") {
+  if (outcome && outcome !== "in-doubt") {
     forget(request);
+    if (outcome === "overtaken") return new Warning(overtaken(request));
     return outcome === "committed" ? alreadyMade(request) : new Warning(`The ${request.description} was refused or cancelled. No money was moved.`);
   }
   try {
@@ -114,9 +115,10 @@ async function cancel(request, { signal }) {
   try {
     await call("DELETE", "/v1/transfers/{id}", { path: { id }, signal });
   } catch (error) {
-    if (await orNull(outcomeOf(request, signal)) !== "committed") throw error;
+    const outcome = await orNull(outcomeOf(request, signal));
+    if (outcome !== "committed" && outcome !== "overtaken") throw error;
     forget(request);
-    return new Warning(`It is too late to cancel. ${alreadyMade(request)}`);
+    return new Warning(outcome === "overtaken" ? overtaken(request) : `It is too late to cancel. ${alreadyMade(request)}`);
   }
   forget(request);
   return `Cancelled the ${description}. No money was moved.`;
