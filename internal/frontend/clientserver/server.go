@@ -167,6 +167,7 @@ func (s *Server) handler(addr net.Addr) *httpapi.API {
 	api.HandleFunc("GET /console/in-doubt", s.Console.InDoubt)
 	api.HandleFunc("GET /console/owed", s.Console.Owed)
 	api.HandleFunc("GET /console/activity", s.Console.Activity)
+	api.HandleFunc("GET /console/zones", console.Zones)
 	api.HandleFunc("GET /console/seen/{id}", s.Console.Transfer)
 	return api
 }

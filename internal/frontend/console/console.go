@@ -15,6 +15,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/text/zonename"
 )
 
 //go:embed files
@@ -219,6 +220,9 @@ func (c *Console) Transfer(w http.ResponseWriter, r *http.Request) {
 	c.mu.Unlock()
 	write(w, http.StatusOK, map[string][]step{"steps": steps})
 }
+
+// Zones responds with the current names of time zones by their former ones, which browsers still use.
+func Zones(w http.ResponseWriter, _ *http.Request) { write(w, http.StatusOK, zonename.Renamed()) }
 
 func write(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")

@@ -21,7 +21,7 @@ import (
 
 // externalRoutes are the routes that other packages add with HandleFunc.
 var externalRoutes = []string{"GET /{$}", "GET /metrics", "GET /performance",
-	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults",
+	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/zones", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults",
 	"GET /demo/consensus", "GET /demo/recording", "POST /demo/marketplace"}
 
 // TestEveryRouteHasARight checks that every entry of rights is served, and that a route without an
@@ -220,8 +220,7 @@ func TestLogin(t *testing.T) {
 	require.Equal(t, http.SameSiteStrictMode, c.SameSite)
 	require.Equal(t, "/", c.Path)
 	require.Empty(t, c.Domain)
-	require.LessOrEqual(t, time.Until(c.Expires), time.Hour)
-	require.GreaterOrEqual(t, time.Until(c.Expires), 59*time.Minute)
+	require.WithinDuration(t, time.Now().Add(time.Hour+keepExpiredCookie), c.Expires, time.Minute)
 
 	// The cookie has the token's rights, but only the bank's own pages can pay with it.
 	cookie := "Cookie: " + c.Name + "=" + c.Value

@@ -3,11 +3,13 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/text/human"
 )
 
@@ -23,6 +25,58 @@ func (a *API) consoleListRoutes(api huma.API) {
 	route(api, list("consoleStatement", "/console/statement/{account}"), nil, a.selectEntries)
 	route(api, list("consoleRanking", "/console/ranking"), nil, a.listAccounts)
 	route(api, list("consoleShop", "/console/shop/{list}"), nil, withMissingNames(a.listShop))
+	route(api, list("consoleTransfers", "/console/transfers"), nil, withMissingNames(a.selectTransfers))
+	route(api, list("consoleHolds", "/console/holds"), nil, withMissingNames(a.selectHolds))
+	route(api, list("consoleGroup", "/console/group"), nil, a.selectGroupAccounts)
+}
+
+// PayeeFilter keeps those results of a search that pay an account or an owner. No index has the payee
+// of a decline, so it filters each page.
+type PayeeFilter struct {
+	Payee string `query:"payee" maxLength:"64"`
+}
+
+func (f PayeeFilter) matches(account string) bool {
+	return f.Payee == "" || f.Payee == account || f.Payee == shard.OwnerOf(account)
+}
+
+func (a *API) selectTransfers(ctx context.Context, in *struct {
+	TransferSearch
+	PayeeFilter
+}) (*body[transfersAnswer], error) {
+	page, err := a.searchTransfers(ctx, &in.TransferSearch)
+	if err != nil || in.Payee == "" {
+		return page, err
+	}
+	page.Body.Transfers = slices.DeleteFunc(page.Body.Transfers, func(p bank.Payment) bool {
+		return !slices.ContainsFunc(p.Parts, func(part bank.Part) bool { return in.matches(part.To) })
+	})
+	return page, nil
+}
+
+func (a *API) selectHolds(ctx context.Context, in *struct {
+	HoldSearch
+	PayeeFilter
+}) (*body[foundHoldsAnswer], error) {
+	page, err := a.searchHolds(ctx, &in.HoldSearch)
+	if err != nil {
+		return nil, err
+	}
+	page.Body.Holds = slices.DeleteFunc(page.Body.Holds, func(h bank.Hold) bool { return !in.matches(h.To) })
+	return page, nil
+}
+
+// selectGroupAccounts returns the accounts behind one line of a report, which has one currency.
+func (a *API) selectGroupAccounts(ctx context.Context, in *struct {
+	GroupRequest
+	Currency string `query:"currency" maxLength:"4"`
+	InCredit bool   `query:"in_credit"`
+}) (*body[client.GroupPage], error) {
+	page, err := groupAccounts(ctx, a.payments.Books(callerOf(ctx)), &in.GroupRequest)
+	page.Lines = slices.DeleteFunc(page.Lines, func(l client.TrialLine) bool {
+		return string(l.Currency) != in.Currency || (in.InCredit && l.ClosingCredit == "0")
+	})
+	return answerRead(page, err)
 }
 
 // selectionRequest chooses a page of a statement, and some of its entries.

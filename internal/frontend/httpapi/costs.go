@@ -105,13 +105,14 @@ func listBytes(r *http.Request) int {
 		return 1000 * plainItemBytes
 	case "GET /console/shop":
 		return client.MaxSearchLimit * textItemBytes
-	case "GET /v1/accounts/{account}/entries", "GET /v1/transfers", "GET /v1/holds", "GET /console/statement/{account}", "GET /console/shop/{list}":
+	case "GET /v1/accounts/{account}/entries", "GET /v1/transfers", "GET /v1/holds",
+		"GET /console/statement/{account}", "GET /console/shop/{list}", "GET /console/transfers", "GET /console/holds":
 		return limit(50) * textItemBytes
 	case "GET /v1/accounts/{account}/holds":
 		return 256 * textItemBytes
 	case "GET /v1/audit":
 		return pastAuditBytes
-	case "GET /v1/audit/balances", "GET /v1/books/group":
+	case "GET /v1/audit/balances", "GET /v1/books/group", "GET /console/group":
 		return 256 * plainItemBytes
 	case "GET /v1/audits/{audit}/balances":
 		return limit(1000) * plainItemBytes

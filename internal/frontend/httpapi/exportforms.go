@@ -66,7 +66,10 @@ var exportForms = map[string]exportForm{
 	"listGroupAccounts":   {List: lists.GroupAccounts, name: "group", pageSize: client.MaxGroupPage, convert: typed(groupRows)},
 	"consoleStatement":    {List: lists.Statement, name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(selectedRows)},
 	"consoleRanking":      {List: lists.Accounts, name: "ranking", pageSize: rankingSize, convert: typed(accountRows)},
-	"consoleShop":         {List: lists.ShopLines, name: "transfers", pageSize: 1000, reversed: true, partial: true, convert: typed(shopRows)},
+	"consoleShop":         {List: lists.ShopLines, pageSize: 1000, reversed: true, partial: true, convert: typed(shopRows)},
+	"consoleTransfers":    {List: lists.ShownPayments, name: "payments", pageSize: 1000, reversed: true, partial: true, convert: typed(shownPaymentRows)},
+	"consoleHolds":        {List: lists.ShownHolds, name: "holds", pageSize: 1000, reversed: true, partial: true, convert: typed(shownHoldRows)},
+	"consoleGroup":        {List: lists.GroupAccounts, name: "group", pageSize: client.MaxGroupPage, convert: typed(groupRows)},
 	"listJournal":         {List: lists.Journal, name: "journal", pageSize: client.MaxJournalPage, hledger: true, convert: typed(journalRows)},
 }
 
@@ -80,6 +83,12 @@ func exportFormOf(c huma.Context) (exportForm, bool) {
 		form.List, form.name = lists.DeclinedHolds, "declined-holds"
 	case declined && id == "searchTransfers":
 		form.List, form.name = lists.DeclinedTransfers, "declined-transfers"
+	case declined && id == "consoleHolds":
+		form.List, form.name = lists.ShownDeclinedHolds, "declined-holds"
+	case declined && id == "consoleTransfers":
+		form.List, form.name = lists.ShownDeclinedPayments, "declined-payments"
+	case id == "consoleShop":
+		form.name = c.Param("list") // the route refuses an invalid value
 	case id == "consoleStatement" && c.Query("kind") == string(bank.PendingEntries):
 		form.List = lists.PendingEntries
 	}
@@ -120,6 +129,14 @@ func selectedRows(_ context.Context, e *export, page *bank.Statement) (rows []li
 
 func shopRows(_ context.Context, e *export, page *shopAnswer) ([]lists.Row, string) {
 	return rowsOf(page.Lines, e.format.ShopLine), page.Next
+}
+
+func shownPaymentRows(_ context.Context, e *export, page *transfersAnswer) ([]lists.Row, string) {
+	return rowsOf(page.Transfers, e.format.ShownPayment), page.Next
+}
+
+func shownHoldRows(_ context.Context, e *export, page *foundHoldsAnswer) ([]lists.Row, string) {
+	return rowsOf(page.Holds, e.format.ShownHold), page.Next
 }
 
 func accountRows(_ context.Context, e *export, page *accountsAnswer) ([]lists.Row, string) {

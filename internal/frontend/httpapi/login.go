@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"raftbank/internal/client/tokens"
 	"raftbank/internal/text/textenc"
@@ -14,6 +15,10 @@ import (
 
 // maxLoginBytes limits the body of a login. A token has at most 2 KiB.
 const maxLoginBytes = 4 << 10
+
+// keepExpiredCookie is how long a cookie outlasts its token, so that the console can say why the
+// session has ended.
+const keepExpiredCookie = 30 * 24 * time.Hour
 
 // tokenOf returns the token of a request, or "" if it has none. Programs send it in the
 // Authorization header, which takes precedence, and the console as a cookie and its key.
@@ -112,7 +117,11 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	cookie, key := splitToken(asked.Token)
-	setCookie(w, consolePath(r), &http.Cookie{Value: cookie, Expires: holder.Until})
+	expires := holder.Until
+	if !expires.IsZero() {
+		expires = expires.Add(keepExpiredCookie)
+	}
+	setCookie(w, consolePath(r), &http.Cookie{Value: cookie, Expires: expires})
 	writeUser(w, consoleUser{Holder: holder, Key: key})
 }
 

@@ -62,8 +62,8 @@ type balanceSheetRequest struct {
 	Gross bool `query:"gross" doc:"Show overdrawn customers' accounts as assets, instead of deducting them from the liabilities."`
 }
 
-// groupRequest chooses a page of a group's accounts.
-type groupRequest struct {
+// GroupRequest chooses a page of a group's accounts.
+type GroupRequest struct {
 	Name string `query:"name" maxLength:"66" example:"*:wallet" doc:"The name of a group's line in the trial balance with the same groups. Without groups, a name with * that is no default group is its own pattern. It is required on the first page."`
 	ReportRequest
 	Overdrawn bool   `query:"overdrawn" doc:"Return only the accounts that are overdrawn at the end of the period."`
@@ -119,7 +119,7 @@ func balanceSheet(ctx context.Context, b bank.Books, in *balanceSheetRequest) (c
 	return b.BalanceSheet(ctx, client.BalanceSheetQuery{ReportQuery: in.query(), Gross: in.Gross})
 }
 
-func groupAccounts(ctx context.Context, b bank.Books, in *groupRequest) (client.GroupPage, error) {
+func groupAccounts(ctx context.Context, b bank.Books, in *GroupRequest) (client.GroupPage, error) {
 	if in.Name == "" && in.After == "" {
 		return client.GroupPage{}, invalid("query.name is missing: give the name of a group's line in the trial balance, such as *:wallet")
 	}

@@ -33,7 +33,8 @@ type SearchFilter struct {
 	PartialOption
 }
 
-type transferSearch struct {
+// TransferSearch chooses a page of a search for transfers.
+type TransferSearch struct {
 	SearchFilter
 	Hold     string `query:"hold" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a hold. Return only its captures."`
 	RefundOf string `query:"refund_of" pattern:"^[A-Za-z0-9._:@-]{1,64}$" doc:"The id or key of a payment. Return only its refunds. It cannot be combined with q, reference or hold."`
@@ -44,7 +45,8 @@ type transferSearch struct {
 	Declined bool `query:"declined" doc:"Return the transfers, captures and refunds that a cluster refused, with their reasons, instead of those that were accepted. The filters account and owner then select payers only, from and to refer to the time of the refusal, and related, hold, refund_of and effective dates are refused. An export has the additional columns reason and reason_account."`
 }
 
-type holdSearch struct {
+// HoldSearch chooses a page of a search for holds.
+type HoldSearch struct {
 	SearchFilter
 	Declined bool `query:"declined" doc:"Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason."`
 }
@@ -115,7 +117,7 @@ func amountFilter(name, text string) (client.Amount, error) {
 	return amount, nil
 }
 
-func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {
+func (a *API) searchTransfers(ctx context.Context, in *TransferSearch) (*body[transfersAnswer], error) {
 	if err := in.check(ctx); err != nil {
 		return nil, err
 	}
@@ -143,7 +145,7 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	return answerRead(transfersAnswer{Transfers: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }
 
-func (a *API) searchHolds(ctx context.Context, in *holdSearch) (*body[foundHoldsAnswer], error) {
+func (a *API) searchHolds(ctx context.Context, in *HoldSearch) (*body[foundHoldsAnswer], error) {
 	if err := in.check(ctx); err != nil {
 		return nil, err
 	}

@@ -51,6 +51,9 @@ const findColumns = "time id status from to #amount currency reference value_dat
 // transferColumns are the released columns of the export of GET /v1/transfers.
 const transferColumns = "time id key status from to #amount currency reference value_date metadata parts"
 
+// shownColumns are those of the console's page Payments.
+const shownColumns = "time reference payer payee actor status #amount currency"
+
 // The lists. They must not be modified.
 var (
 	// Statement includes lines for money that has not moved only on the command line. So only the
@@ -69,9 +72,13 @@ var (
 	DeclinedHolds     = define(holdFields+" reason"+actorFields, findColumns, "").with("#available", "uuid")
 	DeclinedTransfers = define(paymentFields+" reason reason_account", findColumns, transferColumns).with("#available", "uuid").with(strings.Fields(summaryFields)...)
 
-	// Only the console exports these two.
-	PendingEntries = Statement.with("#pending")
-	ShopLines      = Payments.with("#gross", "#fees", "#net", "net_currency")
+	// Only the console exports these.
+	PendingEntries        = Statement.with("#pending")
+	ShopLines             = Payments.shownAs("time reference payer payee #gross #fees #net currency")
+	ShownPayments         = Payments.shownAs(shownColumns)
+	ShownHolds            = FoundHolds.shownAs(shownColumns).with("#hold_amount")
+	ShownDeclinedPayments = DeclinedTransfers.shownAs(shownColumns)
+	ShownDeclinedHolds    = DeclinedHolds.shownAs(shownColumns)
 )
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.
@@ -100,6 +107,14 @@ func define(fields, command, http string) List {
 // with returns the list with further columns at its end.
 func (l List) with(columns ...string) List {
 	return List{Command: slices.Concat(l.Command, columns), HTTP: slices.Concat(l.HTTP, columns)}
+}
+
+// shownAs returns the list as the console downloads it. It begins with the columns of a page, and
+// leaves out those that give the parties or the amount in another way.
+func (l List) shownAs(page string) List {
+	replaced := strings.Fields("from to #amount #total " + summaryFields)
+	others := slices.DeleteFunc(slices.Clone(l.HTTP), func(name string) bool { return slices.Contains(replaced, name) })
+	return define(others.String(), "", page)
 }
 
 // typeTotalFields are what customers paid to and received from each type of company account.

@@ -47,14 +47,40 @@ func (f Format) Payment(x *bank.Payment) Row {
 	return row
 }
 
+// ShownPayment returns a row of ShownPayments or ShownDeclinedPayments, which has the payment's summary.
+func (f Format) ShownPayment(x *bank.Payment) Row {
+	row := f.Payment(x)
+	row["payer"] = row["summary_from"]
+	row["payee"] = row["summary_to"]
+	row["amount"] = row["summary_amount"]
+	row["currency"] = row["summary_currency"]
+	return row
+}
+
+// ShownHold returns a row of ShownHolds or ShownDeclinedHolds. Its amount is what is left of an
+// active hold, and what a declined one asked for.
+func (f Format) ShownHold(x *bank.Hold) Row {
+	row := f.Hold(x)
+	row["payer"] = x.From
+	row["payee"] = x.To
+	row["hold_amount"] = row["amount"]
+	switch x.Status {
+	case "held":
+		row["amount"] = row["rest"]
+	case client.HoldDeclined:
+		row["amount"] = row["requested"]
+	}
+	return row
+}
+
 // ShopLine returns a row of ShopLines.
 func (f Format) ShopLine(x *bank.ShopLine) Row {
 	money := f.money(string(x.Currency))
-	row := f.Payment(&x.Payment)
+	row := f.ShownPayment(&x.Payment)
 	row["gross"] = money(x.Gross)
 	row["fees"] = money(x.Fees)
 	row["net"] = money(x.Net)
-	row["net_currency"] = string(x.Currency)
+	row["currency"] = string(x.Currency)
 	return row
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
+
 	"raftbank/client"
 )
 
@@ -58,12 +60,25 @@ func setUpChart(p *page, b *proxiedBank) {
 	p.press("Save")
 	p.shows("@vat is a payout account.", "@vat Liability Yes Yes")
 	p.follow("Periods")
+
+	// Chromium reports these zones by their former names.
+	useZone := func(name string) {
+		p.do("use the zone "+name, command(emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name}))
+	}
+	for _, name := range []string{"Asia/Kolkata", "Europe/Kyiv", "Asia/Ho_Chi_Minh"} {
+		useZone(name)
+		p.press("Set time zone")
+		equal(p.t, "the suggestion", p.until("document.querySelector('[name=time_zone]')?.value"), name)
+		p.until("document.querySelector(`#zones [value='${%s}']`)", name)
+		p.press("Cancel")
+		useZone("")
+	}
 	p.press("Close a period")
 	p.shows("only after the bank's time zone is set")
-	p.press("Cancel")
-	p.press("Set time zone")
 	p.fill("time_zone", "Europe/Copenhagen")
 	p.press("Set permanently")
+	p.shows("Close the books?")
+	p.press("Cancel")
 	p.shows("The zone can no longer be changed.")
 	equal(p.t, "the time zone", send[client.Chart](p.t, b.bank, "GET /v1/books", "").TimeZone, "Europe/Copenhagen")
 	p.visit("#/accounts")

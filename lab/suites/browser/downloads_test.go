@@ -96,6 +96,11 @@ func runStall(p *page, b *proxiedBank, stall string) {
 // a shop are in testShopFigures.
 func testDownloads(p *page, b *proxiedBank) {
 	runStall(p, b, "stall")
+	b.put(p.t, "holds/stall-crate/captures/stall-lid", `{"amount":"100"}`)
+	b.pay(p.t, "stall-two-payers", "", "stall-bob:eur stall:eur 30", "@world stall:eur 1071")
+	b.open(p.t, "stall:usd")
+	b.pay(p.t, "stall-dollars", "", "@world stall:usd 100")
+	b.awaitIndex(p.t, "limit=100&owner=stall", 55)
 	today := p.localTime(time.Now())[:10]
 	days := "from=2020-01-01&to=2099-01-01"
 	short := strings.NewReplacer(":eur", "", " + ", " and ").Replace
@@ -108,16 +113,16 @@ func testDownloads(p *page, b *proxiedBank) {
 			func(r map[string]string) string { return r["id"] + " " + r["amount"] }},
 		{"accounts/stall:eur?", []string{"kind=pending"}, ".statement tbody tr", `cell(2)`,
 			func(r map[string]string) string { return strings.TrimPrefix(r["pending"], "-") }},
-		{"transfers?owner=stall&", []string{"", "q=pears", "account=stall:more-eur", "amount=30", "net=38", "metadata=source%3Dstall-card", days, "by=effective&" + days, "kind=declined"},
+		{"transfers?owner=stall&", []string{"", "q=pears", "account=stall:more-eur", "amount=30", "net=38", "payee=stall:more-eur", "metadata=source%3Dstall-card", days, "by=effective&" + days, "kind=declined"},
 			".lines tbody tr", `[id, cell(2), cell(3), cell(-2), cell(-1)].join(" ")`,
 			func(r map[string]string) string {
-				return short(strings.Join([]string{r["id"], r["summary_from"], r["summary_to"], r["summary_amount"], r["summary_currency"]}, " "))
+				return short(strings.Join([]string{r["id"], r["payer"], r["payee"], r["amount"], r["currency"]}, " "))
 			}},
 		{"transfers?", []string{"actor=admin&q=plums"}, ".lines tbody tr", `id`, func(r map[string]string) string { return r["id"] }},
-		{"transfers?account=stall:eur&", []string{"kind=holds"}, ".lines tbody tr", `id + " " + cell(-2)`,
-			func(r map[string]string) string { return r["id"] + " " + r["rest"] }},
-		{"transfers?account=stall:eur&", []string{"kind=declined-holds"}, ".lines tbody tr", `id + " " + cell(-2)`,
-			func(r map[string]string) string { return r["id"] + " " + r["requested"] }},
+		{"transfers?account=stall:eur&", []string{"kind=holds", "kind=declined-holds", "kind=holds&payee=stall-bob"}, ".lines tbody tr", `id + " " + cell(-2)`,
+			func(r map[string]string) string { return r["id"] + " " + r["amount"] }},
+		{"books/group?name=stall*&groups=stall*&currency=EUR&", []string{days, "overdrawn=false&" + days}, ".trial tbody tr", `id + " " + cell(-1)`,
+			func(r map[string]string) string { return r["account"] + " " + nonZero(r["closing_credit"]) }},
 		{"accounts?", []string{"prefix=stall", "owner=stall", "currency=eur&state=open&prefix=s", "currency=EUR&sort=-balance", "currency=EUR&sort=balance",
 			"owner=stall&at=" + url.QueryEscape(p.localTime(time.Now()))},
 			"[aria-label='Named accounts'] tbody tr", `id + " " + cell(-2)`, func(r map[string]string) string { return r["name"] + " " + r["balance"] }},
@@ -142,6 +147,9 @@ func testDownloads(p *page, b *proxiedBank) {
 	} {
 		l.compare(p)
 	}
+
+	p.visit("#/transfers?owner=stall")
+	require.Regexp(p.t, "^\ufefftime,reference,payer,payee,actor,status,amount,currency,id,", p.download("CSV"))
 
 	// A download does not wait for the pause after which a typed filter applies.
 	p.visit("#/transfers?owner=stall")
@@ -187,10 +195,21 @@ func testShopFigures(p *page, b *proxiedBank) {
 		amount, _ := new(big.Rat).SetString(text)
 		earned.Add(earned, amount)
 	}
-	p.shows("Earned today " + earned.FloatString(2) + "EUR")
+	p.shows("Net today, before payouts " + earned.FloatString(2) + "EUR")
 
 	downloadable{"", []string{"", "payouts", "refunds"}, rows, `id + " " + cell(-2)`,
 		func(r map[string]string) string { return r["id"] + " " + r["net"] }}.compare(p)
+
+	// Each list has a file name of its own, and a charge has its payee.
+	for address, name := range map[string]string{"": "payments.csv", "payouts": "payouts.csv", "refunds": "refunds.csv"} {
+		p.visit("#/" + address)
+		require.Regexp(p.t, "^\ufefftime,reference,payer,payee,gross,fees,net,currency,id,", p.download("CSV"))
+		require.Equal(p.t, name, p.savedAs)
+	}
+	b.pay(p.t, "booth-rent", "Rent", "booth:eur @fees 500")
+	p.visit("#/")
+	p.shows("Rent to @fees")
+	p.inspect("a shop", screens)
 	p.press("Sign out booth-web")
 	p.signIn(b.token)
 }

@@ -21,9 +21,9 @@ import (
 // TestOverview compares the overview of each business with its exported payments.
 func TestOverview(t *testing.T) {
 	cards := map[string]string{
-		"marketplace": "Volume,Fees,Top-ups,Owed to customers,Company accounts",
-		"cards":       "Revenue,Top-ups,Owed to customers,Company accounts",
-		"credits":     "Revenue,Top-ups,Owed to customers,Company accounts",
+		"marketplace": "Volume,Fees,Money in,Owed to customers,Company accounts",
+		"cards":       "Revenue,Money in,Owed to customers,Company accounts",
+		"credits":     "Revenue,Money in,Owed to customers,Company accounts",
 	}
 	for _, kind := range businesses {
 		t.Run(kind.name, func(t *testing.T) {
@@ -113,7 +113,7 @@ func (f dailyFigures) addPart(day, from, to string, amount *big.Rat, refund bool
 		f.add("Revenue", day, inflow)
 	}
 	if from == "@world" || from == "@bank:main" || from == "@psp" {
-		f.add("Top-ups", day, amount)
+		f.add("Money in", day, amount)
 	}
 }
 

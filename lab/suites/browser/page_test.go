@@ -38,6 +38,7 @@ type page struct {
 	ctx       context.Context
 	url       string          // of the console
 	downloads string          // the directory
+	savedAs   string          // the name of the latest download
 	pressed   map[string]bool // the actions of the buttons that were pressed
 	inspected map[string]bool // the dialogs that were inspected, by the action that submits them
 }
@@ -269,6 +270,7 @@ func (p *page) download(name string) string {
 	content, err := os.ReadFile(files[0])
 	must(p.t, err)
 	must(p.t, os.Remove(files[0]))
+	p.savedAs = filepath.Base(files[0])
 	return string(content)
 }
 

@@ -34,7 +34,7 @@ func testRoles(p *page, b *proxiedBank) {
 	}
 	p.press("Sign out admin")
 	p.signIn(potter.token)
-	p.shows("Earned today 78.40CHF", "Paid out 20.00CHF", "A vase from uli 30.00 −0.60 29.40 CHF")
+	p.shows("Net today, before payouts 78.40CHF", "Paid out 20.00CHF", "A vase from uli 30.00 −0.60 29.40 CHF")
 	p.follow("A vase")
 	p.shows("uli paid 30.00 CHF to potter.", "fee 0.60")
 	p.follow("Payouts")

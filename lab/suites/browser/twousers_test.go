@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
@@ -144,7 +145,9 @@ func testRepeatedPress(p *page, b *proxiedBank) {
 		p.visit("#/" + c[0] + "/" + d.name)
 		p.shows("What happened")
 		p.tabTo(c[1])
-		p.keys(kb.Enter + kb.Enter + kb.Enter)
+		for range 3 { // keys would go on to type the character, even if the page prevents that
+			p.do("press Enter", command(input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "Enter", Text: kb.Enter, WindowsVirtualKeyCode: 13}))
+		}
 		isIdle(c[1])
 	}
 	p.press("Cancel")

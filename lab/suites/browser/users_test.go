@@ -104,7 +104,7 @@ func testShop(p *page, b *proxiedBank) {
 	must(p.t, err)
 	equal(p.t, "the status of a rival's sums", status, "404")
 	p.signIn(florist.token)
-	p.shows("Balance 29.40EUR", "Earned today 29.40EUR", "Order 20: roses from kim 30.00 −0.60 29.40 EUR", "No refunds yet.")
+	p.shows("Balance 29.40EUR", "Net today, before payouts 29.40EUR", "Order 20: roses from kim 30.00 −0.60 29.40 EUR", "No refunds yet.")
 	p.lacks(private...)
 	p.offers("Search", "Sign out florist-web", "Pay out", "CSV", "Excel")
 

@@ -24,7 +24,14 @@ func testTrueWords(p *page, b *proxiedBank) {
 	p.press("Open")
 	p.shows("@fees exists already")
 
+	// The time in an error of the bank is local, as all others.
 	p.visit("#/holds/" + d.name)
+	p.press("Extend")
+	p.fill("until", "2099-01-01T12:00")
+	p.press("Set expiry")
+	p.until("document.querySelector('dialog .dot.no')?.textContent.includes('1 January 2100, 01:00')")
+	p.press("Cancel")
+
 	p.press("Decrease")
 	p.fill("amount", "31")
 	p.press("Decrease by 31.00 EUR")
@@ -55,6 +62,7 @@ func testTrueWords(p *page, b *proxiedBank) {
 	p.fill("confirmed", "on")
 	p.press("Save")
 	p.shows("Closed, in EUR")
+	p.lacks("Move money", "Place a hold")
 
 	p.visit("#/accounts/" + d.payer)
 	p.press("Place a hold")
@@ -105,6 +113,14 @@ func testFinding(p *page, b *proxiedBank) {
 	p.slash()
 	p.keys("€42,90")
 	p.shows("Payments of 42.90 EUR")
+	b.pay(p.t, "bulbs", "50 bulbs", d.payer+" "+d.payee+" 100")
+	b.awaitIndex(p.t, "q=bulbs", 1)
+	for _, c := range [][2]string{{"EUR 42.90", "42.90"}, {"42,90eur", "42.90"}, {"1.234,50", "1,234.50"}, {"1 234,50 €", "1,234.50"}, {"1'234.50", "1,234.50"}, {"1,234", "1,234.00"}, {"50", "50.00"}} {
+		p.fill("search", c[0])
+		p.shows("Results for “"+c[0]+"”", "Payments of "+c[1]+" EUR")
+	}
+	p.shows("50 bulbs")
+	p.inspect("a search by amount", screens)
 	p.fill("search", "42.90")
 	p.shows("Results for “42.90”")
 	p.follow("Payments of 42.90 EUR in the last 30 days")
@@ -117,6 +133,19 @@ func testFinding(p *page, b *proxiedBank) {
 	b.awaitIndex(p.t, "declined=true&q=shade", 1)
 	p.visit("#/accounts/" + d.payee)
 	p.shows("Declined payments to this account A shade 7.00 EUR")
+
+	// The search finds it by its payee and by its amount, and the list of a payer links to it.
+	p.visit("#/audits")
+	p.slash()
+	p.fill("search", d.payee)
+	p.shows("A shade")
+	p.fill("search", "7.00")
+	p.follow("Declined payments of 7.00 EUR in the last 30 days")
+	p.shows("A shade", "Kind: Declined payments")
+	p.visit("#/transfers?kind=declined&account=" + d.payee)
+	p.shows("Nothing matches.")
+	p.follow("Show what was declined for " + d.payee + " as the payee")
+	p.shows("A shade", "Payee: "+d.payee)
 
 	p.visit("#/transfers")
 	p.press("Place a hold")
@@ -140,7 +169,7 @@ func testGoingBack(p *page, b *proxiedBank) {
 	}
 	b.awaitIndex(p.t, "limit=200&account="+d.payee, 111)
 	const line = "[...document.querySelectorAll('main a')].find((a) => a.textContent === 'line-20' && a.checkVisibility())"
-	for _, address := range []string{"#/transfers?account=" + d.payee, "#/accounts/" + d.payee} {
+	for i, address := range []string{"#/transfers?account=" + d.payee, "#/accounts/" + d.payee} {
 		p.visit(address)
 		p.shows("line-109")
 		for p.until("probe.loaded()"); !evaluate[bool](p, "!!"+line); p.until("probe.loaded()") {
@@ -151,5 +180,14 @@ func testGoingBack(p *page, b *proxiedBank) {
 		p.shows("paid 0.01 EUR")
 		evaluate[bool](p, "history.back(), true")
 		p.until("Math.abs("+line+"?.getBoundingClientRect().top - %s) <= 2", top)
+
+		// The long list says that there is a new payment, and keeps its length when it is updated.
+		p.lacks("This list has changed.")
+		b.pay(p.t, fmt.Sprint("newest-", i), "", d.payer+" "+d.payee+" 1")
+		p.shows("This list has changed.")
+		p.inspect(fmt.Sprint("a changed list ", i), []screen{{390, 844, ""}})
+		p.press("Update")
+		p.shows(fmt.Sprint("newest-", i), "line-30")
+		p.lacks("This list has changed.")
 	}
 }

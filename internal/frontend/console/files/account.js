@@ -41,9 +41,11 @@ export async function accountPage(view, asked) {
   const others = account.name ? [otherAccountsCard(account.name, signal)] : [];
   const credits = declinedCreditsCard(name, signal);
   const preset = session.paysFrom && session.paysFrom !== name ? { to: name } : { from: name };
+  const buttons = [mayPayFrom(name) && button("hold-from", "Place a hold", () => { openHoldDialog(name); }),
+    (mayPayFrom(name) || session.paysFrom !== "") && button("pay-from", "Move money", () => { openPayDialog(preset); }, { class: "main" })];
   showPage(view, title,
-    heading(title, state, mayPayFrom(name) && button("hold-from", "Place a hold", () => { openHoldDialog(name); }),
-      (mayPayFrom(name) || session.paysFrom) && button("pay-from", "Move money", () => { openPayDialog(preset); }, { class: "main" })),
+    heading(title, state, buttons),
+    statement.total,
     equation,
     chart.element,
     el("div", "two around",
@@ -55,6 +57,7 @@ export async function accountPage(view, asked) {
       account = await get("/v1/accounts/{account}", { path, query, signal });
       update(state, dot(account.state === "open" ? "" : account.state === "closed" ? "no" : "warn", capital(words(account.state))), currency && `, in ${currency}`,
         account.waits_for ? [". ", dot("warn", inDoubt(account))] : account.pending_in !== "0" && `. ${moneyIn(account.pending_in ?? "0", currency)} is on its way in`);
+      for (const control of buttons) if (control) control.hidden = account.state === "closed";
       update(equation, equationOf(account));
       update(settings, settingsCard(() => account));
     }),
@@ -216,6 +219,7 @@ async function banksAccountPage(view, name, used) {
     heading(name, [`A company account of the type ${type}. `,
       (type === "asset" || type === "expense") && "What it pays out is negative here, and positive in the reports."],
     (mayPayFrom(name) || session.paysFrom === name) && button("pay-from-company", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
+    statement.total,
     chartPlace,
     el("div", "two",
       el("div", "stack side",

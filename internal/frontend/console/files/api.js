@@ -3,13 +3,22 @@
 // Callers name a route as the OpenAPI document does. lint/routes.d.ts derives from it the types of
 // the parameters, the body and the response.
 
-import { decimalPlaces } from "./format.js";
+import { decimalPlaces, moment } from "./format.js";
+
+/**
+ * Rewrites the UTC times in a message of the API as the pages show times. An example of the format stays.
+ * @param {string} text
+ */
+const withLocalTimes = (text) => text.replace(/(?<!such as )\b\d{4}-\d\d-\d\d(T[\d:.]+Z| at \d\d:\d\d UTC)/g, (whole) => {
+  const time = new Date(whole.replace(" at ", "T").replace(" UTC", "Z"));
+  return Number.isNaN(time.getTime()) ? whole : moment(time);
+});
 
 /** An error response of the API (RFC 9457), a request without a response, or invalid input. */
 export class Problem extends Error {
   /** @param {Partial<api.Problem>} fields */
   constructor(fields) {
-    super(fields.detail ?? fields.title);
+    super(withLocalTimes(fields.detail ?? fields.title ?? ""));
     this.fields = fields;
   }
 
@@ -134,7 +143,7 @@ async function request({ method, path, body }, signal) {
   if (response.status === 412) location.reload(); // see bindToSession
   const problem = /** @type {Partial<api.Problem> | null} */ (await orNull(parse(content)));
   if (response.status === 401 && !(method === "POST" && path === "console/login")) {
-    const detail = problem?.detail ?? "your session has ended";
+    const detail = withLocalTimes(problem?.detail ?? "your session has ended");
     endSession?.(detail);
     throw invalid(detail);
   }

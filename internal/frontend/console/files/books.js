@@ -4,11 +4,12 @@
 
 import { get, prepare, send, withQuery } from "./api.js";
 import { chartCard } from "./chartofaccounts.js";
-import { card, dot, el, heading, update } from "./dom.js";
+import { card, dot, el, fill, heading, update } from "./dom.js";
 import { date, moment } from "./format.js";
 import { journalTable } from "./journal.js";
 import { lockButtons, lockCards, lockState } from "./lock.js";
 import { covered, periodForm, periodOf } from "./periods.js";
+import { reportLineCard } from "./reportline.js";
 import { balanceSheet, Figures, incomeStatement, trialBalance, trialTable } from "./reports.js";
 import { downloadButtons, every, PagedList, showPage } from "./view.js";
 
@@ -152,7 +153,7 @@ class Report {
 
   #sums() {
     const read = async () => {
-      const options = optionsIn(this.#view.query);
+      const options = { ...optionsIn(this.#view.query), report: this.#name };
       if (this.#name !== "balance-sheet") options.gross = null;
       const query = { ...this.#period, ...this.#options };
       if (this.#name === "trial-balance") return trialBalance(await this.#read(prepare("GET", "/v1/books/trial-balance", { query })), options);
@@ -194,7 +195,8 @@ async function groupPage(view) {
   const known_at = query.get("known_at");
   const overdrawn = query.get("overdrawn") === "true";
   const inCredit = query.get("overdrawn") === "false"; // the other line of a gross balance sheet
-  const [sentence, state, table] = [el("span"), el("p", "soft lead"), el("div")];
+  const selection = { name, currency, ...period, overdrawn, in_credit: inCredit };
+  const [sentence, state, table, downloads] = [el("span"), el("p", "soft lead"), el("div"), el("span")];
   /** @type {Head | undefined} */
   let head;
   /** @type {PagedList<api.TrialLine>} */
@@ -203,19 +205,23 @@ async function groupPage(view) {
     atLeast: 20,
     isMain: true,
     async read(after) {
-      const page = await get("/v1/books/group", { query: { name, ...period, overdrawn, known_at, after, limit: 100 }, signal });
+      const page = await get("/console/group", { query: { ...selection, known_at, after, limit: 100 }, signal });
       head = page;
-      return { items: page.lines.filter((line) => (line.currency ?? "") === currency && (!inCredit || line.closing_credit !== "0")), next: page.next };
+      return { items: page.lines, next: page.next };
     },
     show(lines) {
       update(sentence, head && `${covered(head)}.`);
       update(state, head && standing(head));
-      update(table, head && lines.length > 0 && trialTable(new Figures(head, {}, currency), lines));
+      update(table, head && lines.length > 0 && trialTable(new Figures(head, { report: "group", group: name, groups }, currency), lines));
+      const request = prepare("GET", "/console/group", { query: { ...selection, known_at: head?.known_at } });
+      fill(downloads, head && downloadButtons(() => request, { hint: "Download all of these accounts.", zone: head.time_zone }));
     },
   });
   const title = `${overdrawn ? "Overdrawn customers" : inCredit ? "Customers with a credit balance" : "Customers"} in ${name}`;
-  const back = withQuery(query.get("gross") ? "#/books/balance-sheet" : "#/books", { ...period, known_at, ...optionsIn(query) });
-  showPage(view, `Group ${name}`, heading(title, sentence, el("a", { class: "button", href: back }, query.get("gross") ? "Balance sheet" : "Trial balance")),
-    card(`Accounts in ${currency || "units"}`, null, state, list.note, table, list.more));
+  const report = query.get("report") ?? (query.get("gross") ? "balance-sheet" : "trial-balance");
+  const back = withQuery(`#/books/${report}`, { ...period, known_at, ...optionsIn(query) });
+  showPage(view, `Group ${name}`, heading(title, sentence, el("a", { class: "button", href: back }, tabs.get(report))),
+    reportLineCard(view, { name, kind: overdrawn ? "overdrawn" : "group", currency }),
+    card(`Accounts in ${currency || "units"}`, downloads, state, list.note, table, list.more));
   await list.load();
 }

@@ -2,7 +2,7 @@
 
 import { card, dot, el, listAmount, update } from "./dom.js";
 import { capital, moment, reasonText } from "./format.js";
-import { searchHolds, searchPayments } from "./payments.js";
+import { payeeScanSize, searchHolds, searchPayments } from "./payments.js";
 import { fundsThen, holdAddress, holdTitle, shortName, summarize, titleOf, transferAddress } from "./summary.js";
 import { PagedList } from "./view.js";
 
@@ -28,9 +28,6 @@ export const declinedTransfersCard = (account, signal) => declinesCard("Declined
   return { ...page, items: page.items.map((transfer) => declinedTransfer(transfer, account)) };
 });
 
-/** How many of the bank's declines are read at a time to find those of one payee. */
-const scanSize = 200;
-
 /**
  * Like declinedTransfersCard, for the payments to an account. The bank indexes declines only by their
  * payers, so this reads those of all accounts, newest first.
@@ -38,8 +35,8 @@ const scanSize = 200;
  * @param {AbortSignal} signal
  */
 export const declinedCreditsCard = (account, signal) => declinesCard("Declined payments to this account", async (after) => {
-  const page = await searchPayments({ declined: true, limit: scanSize }, after, signal);
-  const own = page.items.filter(({ parts, summary }) => parts?.some((part) => part.to === account) && !summary?.payers.includes(account));
+  const page = await searchPayments({ payee: account, declined: true, limit: payeeScanSize }, after, signal);
+  const own = page.items.filter(({ summary }) => !summary?.payers.includes(account));
   return { ...page, items: own.map((transfer) => declinedTransfer(transfer, account)) };
 });
 

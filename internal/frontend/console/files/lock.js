@@ -1,6 +1,6 @@
 // The period lock: its state and history, the bank's time zone, and the dialogs that change them.
 
-import { call } from "./api.js";
+import { call, get } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, input, labelled, update } from "./dom.js";
 import { byActor, date, moment } from "./format.js";
@@ -23,9 +23,9 @@ export const lockState = ({ closed_through, closing_through }) => [
  */
 export const lockButtons = (current) => [
   may("operate") && (current().closed_through ?? current().closing_through) && button("reopen", "Reopen", () => { openReopenDialog(current()); }),
-  may("accounts") && button("close-period", "Close a period", () => {
+  may("accounts") && button("close-period", "Close a period", async () => {
     if (current().time_zone_fixed) openCloseDialog(current());
-    else openZoneDialog("A period can be closed only after the bank's time zone is set. ");
+    else await openZoneDialog({ toClose: true });
   }),
 ];
 
@@ -35,7 +35,7 @@ export const lockCards = ({ changes, type_changes, time_zone, time_zone_fixed })
     ? el("p", "soft", "No period has been closed yet. Closing one makes its amounts final.")
     : el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...changes].reverse().map((change) => el("tr", {}, el("td", "when", moment(change.time)),
       el("td", {}, change.action === "closed" ? dot("", `Closed through ${date(change.date)}`) : dot("warn", `Reopened from ${date(change.date)}`), byActor(change.actor))))))),
-  card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", () => { openZoneDialog(); }),
+  card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", () => openZoneDialog({ toClose: false })),
     el("p", {}, time_zone),
     el("p", "soft", "A payment without an effective date counts on the day of its commit in this zone. ",
       time_zone_fixed ? "The zone can no longer be changed." : "Set it before the first close. You can set it only once.")),
@@ -87,16 +87,24 @@ function openReopenDialog({ closed_through, closing_through, today }) {
   });
 }
 
-/** @param {string} [why] what has opened the dialog, if not its own button */
-function openZoneDialog(why = "") {
-  const zone = input("time_zone", { required: true, list: "zones", value: Intl.DateTimeFormat().resolvedOptions().timeZone });
+/** @param {{toClose: boolean}} options toClose goes on to the dialog that closes a period */
+async function openZoneDialog({ toClose }) {
+  // Browsers have former names, such as Asia/Calcutta, which the bank refuses.
+  const renamed = await get("/console/zones", {});
+  /** @param {string} name */
+  const current = (name) => renamed[name] ?? name;
+  const names = new Set(Intl.supportedValuesOf("timeZone").map(current).sort());
+  const zone = input("time_zone", { required: true, list: "zones", value: current(Intl.DateTimeFormat().resolvedOptions().timeZone) });
+  if (document.querySelector("dialog[open]")) return; // the button was pressed again meanwhile
   openDialog({
     title: "Set the time zone?",
-    intro: `${why}It also applies to earlier payments, and cannot be changed afterwards.`,
-    body: [labelled("Time zone", zone), el("datalist", { id: "zones" }, Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })))],
+    intro: `${toClose ? "A period can be closed only after the bank's time zone is set. " : ""}It also applies to earlier payments, and cannot be changed afterwards.`,
+    body: [labelled("Time zone", zone), el("datalist", { id: "zones" }, [...names].map((value) => el("option", { value })))],
     submit: button("confirm-set-zone", "Set permanently", null),
-    async run({ signal }) {
+    async run({ signal, close }) {
       const chart = await call("PUT", "/v1/books/time-zone", { body: { time_zone: zone.value.trim() }, signal });
+      close();
+      if (toClose) openCloseDialog(chart);
       return `The bank's time zone is ${chart.time_zone}.`;
     },
   });

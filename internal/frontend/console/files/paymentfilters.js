@@ -13,6 +13,7 @@ function otherFields() {
   const fields = new Map();
   fields.set("Kind", select("kind", { "": "Payments", holds: "Holds", declined: "Declined payments", "declined-holds": "Declined holds" }));
   fields.set("Account", input("account", { placeholder: "mia:eur" }));
+  fields.set("Payee", input("payee", { placeholder: "Account or owner" }));
   if (!session.owner) {
     fields.set("Owner", input("owner", { placeholder: "mia" }));
     fields.set("Actor", input("actor", { placeholder: "Token or user" }));

@@ -1,6 +1,6 @@
 // The list of payments, with the filters of the bank's search.
 
-import { get, invalid, learnCurrency, prepare } from "./api.js";
+import { get, invalid, learnCurrency, prepare, withQuery } from "./api.js";
 import { button, card, dot, el, heading, update } from "./dom.js";
 import { moneyIn, reasonText, splitMoney } from "./format.js";
 import { openHoldDialog } from "./holdforms.js";
@@ -12,33 +12,36 @@ import { amountCells, isBanks, leadingCells, shortName, transferAddress } from "
 import { readAmount } from "./typedamount.js";
 import { downloadButtons, every, incomplete, metadataFilter, PagedList, period, showPage } from "./view.js";
 
+/** How many results are read at a time for the filter payee, for which the bank has no index. */
+export const payeeScanSize = 200;
+
 /**
  * Reads one page of the payments that match some filters, newest first.
- * @template {routes.Query<"/v1/transfers">} F
- * @param {routes.Exact<F, routes.Query<"/v1/transfers">>} filters
+ * @template {routes.Query<"/console/transfers">} F
+ * @param {routes.Exact<F, routes.Query<"/console/transfers">>} filters
  * @param {string} after
  * @param {AbortSignal} signal
  * @returns {Promise<import("./view.js").Page<api.Transfer>>}
  */
 export async function searchPayments(filters, after, signal) {
-  /** @type {routes.Query<"/v1/transfers">} */
+  /** @type {routes.Query<"/console/transfers">} */
   const query = filters;
-  const page = await get("/v1/transfers", { query: { ...query, after, allow_partial: true }, signal });
+  const page = await get("/console/transfers", { query: { ...query, after, allow_partial: true }, signal });
   return { items: page.transfers, next: page.next, warning: incomplete(page) };
 }
 
 /**
  * Like searchPayments, for holds, whether they are active or have ended.
- * @template {routes.Query<"/v1/holds">} F
- * @param {routes.Exact<F, routes.Query<"/v1/holds">>} filters
+ * @template {routes.Query<"/console/holds">} F
+ * @param {routes.Exact<F, routes.Query<"/console/holds">>} filters
  * @param {string} after
  * @param {AbortSignal} signal
  * @returns {Promise<import("./view.js").Page<api.Hold>>}
  */
 export async function searchHolds(filters, after, signal) {
-  /** @type {routes.Query<"/v1/holds">} */
+  /** @type {routes.Query<"/console/holds">} */
   const query = filters;
-  const page = await get("/v1/holds", { query: { ...query, after, allow_partial: true }, signal });
+  const page = await get("/console/holds", { query: { ...query, after, allow_partial: true }, signal });
   return { items: page.holds, next: page.next, warning: incomplete(page) };
 }
 
@@ -98,33 +101,39 @@ export async function paymentsPage(view) {
   const days = () => (query.get("by") === "effective" ? { effective_from: query.get("from"), effective_to: query.get("to") } : period(query));
   const filters = () => {
     const { q, metadata } = metadataFilter(query.get("metadata"));
-    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), actor: query.get("actor"), metadata, declined: declined() };
+    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), payee: query.get("payee"), actor: query.get("actor"), metadata, declined: declined() };
   };
   const paymentFilters = async () => ({ ...filters(), ...days(), ...await amountFilter(query, signal) });
   const holdFilters = async () => ({ ...filters(), ...period(query), ...await amountFilter(query, signal) });
   const table = paymentTable();
+  const toPayee = el("p", "note soft");
   const list = new PagedList({
     empty: "Nothing matches.",
     isMain: true,
     /** @returns {Promise<import("./view.js").Page<api.Transfer | api.Hold>>} */
     async read(after) {
-      if (holds()) return searchHolds({ ...await holdFilters(), limit: 25 }, after, signal);
-      return searchPayments({ ...await paymentFilters(), limit: 25 }, after, signal);
+      const limit = query.get("payee") ? payeeScanSize : 25;
+      if (holds()) return searchHolds({ ...await holdFilters(), limit }, after, signal);
+      return searchPayments({ ...await paymentFilters(), limit }, after, signal);
     },
     show(items) {
       table.show(items, Object.fromEntries(query));
+      const payer = declined() && [query.get("account"), query.get("owner")].find(Boolean);
+      const href = withQuery("#/transfers", { ...Object.fromEntries(query), account: null, owner: null, payee: payer });
+      update(toPayee, payer && [`This list has what ${payer} tried to pay. `, el("a", { href }, `Show what was declined for ${payer} as the payee`)]);
     },
   });
-  const downloads = downloadButtons(async () => (holds() ? prepare("GET", "/v1/holds", { query: await holdFilters() }) : prepare("GET", "/v1/transfers", { query: await paymentFilters() })));
+  const downloads = downloadButtons(async () => (holds() ? prepare("GET", "/console/holds", { query: await holdFilters() }) : prepare("GET", "/console/transfers", { query: await paymentFilters() })));
   const refusals = el("div");
   showPage(view, "Payments",
     heading("Payments", "Newest first. Search finds whole words of references, metadata and ids. From and To go by commit time, unless you choose the effective date under More filters.",
       may("transfer") && button("place-hold", "Place a hold", () => { openHoldDialog(); }),
       (may("transfer") || session.paysFrom) && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Payments" },
-      paymentFilterForm(view, () => list.load(), downloads), list.note, table.element, list.more),
+      paymentFilterForm(view, () => list.load(), downloads), toPayee, list.note, table.element, list.more),
     refusals);
   let loaded = false;
+  addEventListener("bankchange", () => { loaded = false; }, { signal });
   const refresh = async () => {
     // A search by amount can read many payments, so it is not repeated in the background.
     if (inUse(table.element) || (loaded && (query.get("amount") || query.get("net")))) return;

@@ -87,12 +87,22 @@ export function periodForm(query, { today, hasFrom, hasGroups, hasSums, hasGross
     matchPreset();
     onChange();
   };
+  // A moment that came with a link belongs to the link's period.
+  const dropLinkedMoment = () => {
+    if (query.get("typed")) return;
+    query.delete("known_at");
+    knownAt.value = "";
+  };
+  for (const field of [preset, from, to]) field.addEventListener("change", dropLinkedMoment);
   preset.addEventListener("change", () => {
     [from.value, to.value] = preset.value.split("/");
     apply();
   });
   // The field has whole seconds, so an address keeps its exact time until the field is changed.
-  knownAt.addEventListener("change", () => { query.set("known_at", knownAt.value && timestamp(new Date(knownAt.value), knownAt.value)); });
+  knownAt.addEventListener("change", () => {
+    query.set("known_at", knownAt.value && timestamp(new Date(knownAt.value), knownAt.value));
+    query.set("typed", knownAt.value && "known_at");
+  });
   const form = el("form", { class: "filter", "aria-label": "Period" },
     el("label", hasFrom ? "long" : "", "Period", preset), hasFrom && labelled("From", from), labelled(hasFrom ? "To" : "At the end of", to),
     hasGroups && labelled("Groups", groups), hasSums && [labelled("Year starts", yearStart), labelled("Subtotals", subtotals)],

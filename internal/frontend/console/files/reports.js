@@ -7,7 +7,7 @@ import { capital, money } from "./format.js";
 import { isBanks, plainUnits } from "./summary.js";
 
 /** @typedef {{from?: string, to: string, known_at: string, year_from?: string}} Head */
-/** @typedef {{groups?: string | null, year_start?: string | null, subtotals?: string | null, gross?: string | null}} Options as in a page's address */
+/** @typedef {Partial<Record<"report" | "group" | "groups" | "year_start" | "subtotals" | "gross", string | null>>} Options as in a page's address */
 /** @typedef {{name: string, kind: string, type?: string}} Line */
 
 /** @param {string} day YYYY-MM-DD */
@@ -32,7 +32,7 @@ const rowClass = ({ kind }) => (kind === "subtotal" ? kind : "");
 export class Figures {
   /**
    * @param {Head} head
-   * @param {Options} options that the report was asked with
+   * @param {Options | null} options that the report was asked with; null on the page behind the figures, where they are no links
    * @param {string} [currency]
    */
   constructor(head, options, currency = "") {
@@ -47,6 +47,7 @@ export class Figures {
    * @param {string} column of a trial balance
    */
   #address({ name, kind, type }, column = "") {
+    if (!this.options) return "";
     const { from, to, known_at, year_from } = this.head;
     const group = { name, currency: this.currency, from, to, known_at, ...this.options };
     /** @param {string | undefined} first @param {string} last */
@@ -59,7 +60,7 @@ export class Figures {
     const restarts = year_from && kind === "company" && (type === "revenue" || type === "expense");
     if (restarts && column.startsWith("closing")) return income(year_from, to);
     if (restarts && column.startsWith("opening") && from) return income(year_from, dayBefore(from));
-    return kind === "company" || kind === "customer" ? statementAddress(this.head, name, this.currency) : "";
+    return kind === "company" || kind === "customer" ? withQuery(statementAddress(this.head, name, this.currency), this.options) : "";
   }
 
   /** @param {Line} line */

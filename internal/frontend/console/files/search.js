@@ -4,7 +4,7 @@ import { asProblem, find, get, url, withQuery } from "./api.js";
 import { button, dot, el, fill, input, svg } from "./dom.js";
 import { day, isoDate, money, moneyIn, splitMoney, when, words } from "./format.js";
 import { findHold } from "./order.js";
-import { searchHolds, searchPayments } from "./payments.js";
+import { payeeScanSize, searchHolds, searchPayments } from "./payments.js";
 import { session } from "./session.js";
 import { actorNames, fundsThen, holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
 import { previewAmount } from "./typedamount.js";
@@ -167,17 +167,20 @@ async function findAll(text, signal) {
   };
   const name = text.toLowerCase().replace(/(?<=\d),(?=\d{3})/g, "");
   const isID = /^(?!\.+$)[\w.:@-]{1,64}$/.test(text);
-  const [byWords, transfer, hold, named, account] = await Promise.all([
+  const [byWords, transfer, hold, named, account, byAmount] = await Promise.all([
     search((!text || hasWords(text)) && { q: text }),
     attempt(isID && find("/v1/transfers/{id}", { path: { id: text }, signal })), // also finds a refused one
     attempt(isID && findHold(text, null, signal)),
     attempt(isID && find("/v1/accounts", { query: { prefix: name, limit: maxOthers }, signal })),
     attempt(/^(\d+|@[\w.:-]+)$/.test(name) && find("/v1/accounts/{account}", { path: { account: name }, query: { allow_provisional: true }, signal })),
+    attempt(amountHits(text, signal)),
   ]);
   const accounts = [...(account ? [account] : []), ...named?.accounts ?? []];
   const isParty = named?.accounts.some((a) => a.name === name || a.name?.startsWith(`${name}:`)) ?? false;
   const party = isParty && (name.includes(":") ? { account: name } : { owner: name });
-  const byParty = await search(party);
+  const [byParty, toParty] = await Promise.all([search(party), attempt(isParty && searchPayments({ payee: name, declined: true, limit: payeeScanSize }, "", signal))]);
+  const declined = distinct([...byParty.declined, ...toParty?.items ?? [], ...byWords.declined]).filter((t) => t.key !== transfer?.key);
+  const hasMoreToParty = toParty && (toParty.next ?? (toParty.items.length > 0 && declined.length > maxOthers));
   const transfers = distinct([transfer, ...byParty.payments, ...byWords.payments]);
   /** @type {Record<string, Hit[]>} */
   const groups = {
@@ -185,12 +188,14 @@ async function findAll(text, signal) {
       ...transfers.slice(0, maxPayments).map((t) => ({ ...paymentHit(t), exact: t.key === transfer?.key })),
       ...(transfers.length > maxPayments ? [{ address: withQuery("#/transfers", party || { q: text }), title: "More payments", detail: "with filters and CSV" }] : []),
     ],
-    "Declined payments": distinct([...byParty.declined, ...byWords.declined]).filter((t) => t.key !== transfer?.key).slice(0, maxOthers).map(paymentHit),
+    "Declined payments": [
+      ...declined.slice(0, maxOthers).map(paymentHit),
+      ...(hasMoreToParty ? [{ address: withQuery("#/transfers", { kind: "declined", payee: name }), title: `Declined payments to ${name}`, detail: "the whole list" }] : []),
+    ],
     Holds: distinct([hold, ...byParty.holds, ...byWords.holds]).slice(0, maxOthers).map((h) => ({ ...holdHit(h), exact: h.key === hold?.key })),
     Accounts: accounts.map((a) => ({ ...accountHit(a), exact: a === account || a.name === name })),
+    "By amount": byAmount ?? [],
   };
-  const isWhole = /^\d+(,\d{3})*$/.test(text); // more likely an order's number
-  if (!isWhole || Object.values(groups).flat().length === 0) groups["By amount"] = await attempt(amountHits(text, signal)) ?? [];
   return { groups, warnings: [...warnings] };
 }
 
@@ -198,14 +203,17 @@ async function findAll(text, signal) {
 const amountDays = 30;
 
 /**
- * If a text is an amount, returns a hit that leads to its search in each currency that it can have.
+ * If a text is an amount, returns the hits that lead to its searches in each currency that it can have.
  * @param {string} text
  * @param {AbortSignal} signal
  * @returns {Promise<Hit[]>}
  */
 async function amountHits(text, signal) {
   // A wrong guess only finds other payments, so a search may be more lenient than a form.
-  const { number, named } = splitMoney(text.replace(/\s*\p{Sc}\s*/u, "").replace(/^(\d+),(\d\d?)\b/, "$1.$2"));
+  const { number: typed, named } = splitMoney(text.replace(/\s*\p{Sc}\s*/u, "").replace(/(?<=\d)[\s'’](?=\d{3})/g, "")
+    .replace(/^([a-z]{3,4})\s*(\d[\d,.]*)$|^(\d[\d,.]*)([a-z]{3,4})$/i, "$2$3 $1$4"));
+  const hasDecimalComma = /^(\d+|\d{1,3}(\.\d{3})+),\d\d?$|^\d{1,3}(\.\d{3}){2,}$/.test(typed);
+  const number = hasDecimalComma ? typed.replaceAll(".", "").replace(",", ".") : typed;
   if (!/^\d[\d,.]*$/.test(number)) return [];
   const { accounts, currencies } = session.owner
     ? { ...await get("/v1/accounts", { query: { limit: 256 }, signal }), currencies: [] }
@@ -215,8 +223,10 @@ async function amountHits(text, signal) {
   return [...codes].flatMap((currency) => {
     const amount = currency && (named ?? currency) === currency && previewAmount(number, currency);
     if (!amount) return [];
-    const address = withQuery("#/transfers", { amount: moneyIn(amount, currency), from });
-    return [{ address, title: `Payments of ${moneyIn(amount, currency)}`, detail: `in the last ${amountDays} days` }];
+    return [["", "Payments"], ["declined", "Declined payments"]].map(([kind, title]) => ({
+      address: withQuery("#/transfers", { kind, amount: moneyIn(amount, currency), from }),
+      title: `${title} of ${moneyIn(amount, currency)}`, detail: `in the last ${amountDays} days`,
+    }));
   });
 }
 

@@ -67,7 +67,7 @@ function sumCards(accounts, sums) {
   return [
     sumCard("Balance", figures("balance", "Too many accounts to add up"), doubt,
       accounts.length ? ["Statements: ", ...accounts.flatMap((a, i) => [i > 0 && ", ", accountLink(a.name ?? a.account)])] : "You have no accounts yet."),
-    sumCard("Earned today", figures("earned_today", "Still adding up"), gap, "The net amounts of today's payments and refunds"),
+    sumCard("Net today, before payouts", figures("earned_today", "Still adding up"), gap, "Today's payments, top-ups and refunds, after fees and tax"),
     sumCard("Paid out", figures("paid_out", "Still adding up"), gap, `In the last ${sums.payout_days} days, less returned payouts`),
   ];
 }
@@ -113,8 +113,8 @@ function partyOf({ transfer, gross, net }) {
   const { payers, payees } = summarize(transfer);
   /** @param {string} names */
   const plain = (names) => (names === "@world" ? "outside the bank" : names);
-  if (gross === "0") return net === "0" ? "between your accounts" : "";
-  return BigInt(gross) < 0n ? `to ${plain(payees)}` : `from ${plain(payers)}`;
+  if (gross === "0" && net === "0") return "between your accounts";
+  return BigInt(gross === "0" ? net : gross) < 0n ? `to ${plain(payees)}` : `from ${plain(payers)}`;
 }
 
 /** @param {api.ShopLine} line @param {api.ShopList} list */

@@ -3,7 +3,8 @@
 import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
 import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
-import { actorLinks, effectiveNote, holdAddress, leadingCells, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
+import { reportLineCard } from "./reportline.js";
+import { actorLinks, effectiveNote, holdAddress, isBanks, leadingCells, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period, withoutNames } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
@@ -35,7 +36,7 @@ function selection(query) {
  */
 function knownAtNote(query) {
   const knownAt = query.get("known_at");
-  const href = withQuery(location.hash.split("?")[0], { ...Object.fromEntries(query), known_at: null });
+  const href = withQuery(location.hash.split("?")[0], { ...Object.fromEntries(query), known_at: null, report: null });
   return byEffectiveDate(query) && knownAt && !Number.isNaN(Date.parse(knownAt)) && [`As known at ${moment(knownAt)}. `, el("a", { href }, "Include later payments")];
 }
 
@@ -86,6 +87,7 @@ export function statementCard(view, name, currencies, onFilter) {
       }));
     },
   });
+  const total = reportLineCard(view, { name, kind: isBanks(name) ? "company" : "customer", currency: isBanks(name) ? selection(query).currency : currencies[0] });
   const reload = () => {
     onFilter?.();
     return list.load();
@@ -99,10 +101,16 @@ export function statementCard(view, name, currencies, onFilter) {
       labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
       downloadButtons(() => prepare("GET", route, { path, query: selection(query) }))),
     list.note, table, balances, known, list.more);
+  // A report's moment and figure belong to its period and currency.
+  element.addEventListener("input", ({ target }) => {
+    if (!(target instanceof Element) || target.matches("[name=text], [name=kind]")) return;
+    for (const parameter of ["known_at", "report"]) query.delete(parameter);
+    total?.remove();
+  });
   // By effective date, every read goes through all of the account's rows since the period began.
   addEventListener("bankchange", () => void (byEffectiveDate(query) && list.load()), { signal });
   if (byEffectiveDate(query)) void list.load();
-  return { element, body, refresh: async () => byEffectiveDate(query) || list.refresh() };
+  return { element, total, body, refresh: async () => byEffectiveDate(query) || list.refresh() };
 }
 
 /**

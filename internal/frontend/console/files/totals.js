@@ -29,7 +29,7 @@ const meanings = {
   volume: { title: "Volume", definition: "Paid by customers to each other, less refunds." },
   fees: { title: "Fees", definition: "Paid by customers to @fees, less what came back." },
   revenue: { title: "Revenue", definition: "Paid by customers to revenue accounts, less what came back. The income statement can differ." },
-  top_ups: { title: "Top-ups", definition: "Received by customers from asset accounts." },
+  top_ups: { title: "Money in", definition: "Received by customers from asset accounts: top-ups and returned payouts. Nothing is deducted." },
 };
 
 /** The cards of one currency. They keep their last values while a cluster is unavailable, and say so. */

@@ -1,6 +1,6 @@
 // What all pages share: polling, paged lists and filters.
 
-import { asProblem, download, withQuery } from "./api.js";
+import { asProblem, download, orNull, withQuery } from "./api.js";
 import { button, byID, dot, el, fill, loading, toast, update } from "./dom.js";
 import { listed, midnight, sentence } from "./format.js";
 import { savedPages, savePlace } from "./returning.js";
@@ -101,6 +101,9 @@ export class PagedList {
   items = [];
   note = el("p", { class: "note soft", role: "status" }, loading());
   more = button("show-more", "Show more", () => this.#readMore(), { class: "more", hidden: true });
+  #changed = el("span", "line", dot("open", "This list has changed."), button("update-list", "Update", () => this.load()));
+  /** The items of the first page, as JSON. */
+  #firstPage = "";
   #next = "";
   #reads = 0;
   #extended = false;
@@ -126,9 +129,14 @@ export class PagedList {
     return this.#read("");
   }
 
-  /** Reads the first page again in the background, unless the user has asked for more. */
+  /** Reads the first page again in the background. A longer list keeps its lines in place, and says if it has changed. */
   async refresh() {
-    if (!this.#extended) await this.#read("");
+    if (!this.#extended) return this.#read("");
+    const reads = this.#reads;
+    const firstPage = this.#firstPage;
+    const page = firstPage && await orNull(this.#options.read(""));
+    const hasChanged = page && reads === this.#reads && JSON.stringify(page.items) !== firstPage;
+    if (hasChanged && !this.#changed.isConnected) this.note.append(this.#changed);
   }
 
   async #readMore() {
@@ -149,6 +157,7 @@ export class PagedList {
     const mine = ++this.#reads;
     const restored = isMain && !cursor ? savedPages() : 0;
     this.#extended = cursor !== "" || restored > 0;
+    if (!cursor) this.#firstPage = "";
     const found = [];
     let [next, warning] = [cursor, ""];
     let pages = 0;
@@ -157,6 +166,7 @@ export class PagedList {
       for (; pages === 0 || (next && wantsMore()); pages++) {
         const page = await read(next);
         if (mine !== this.#reads) return; // a later read has replaced this one
+        if (!next) this.#firstPage = JSON.stringify(page.items);
         found.push(...page.items);
         next = page.next ?? "";
         warning ||= page.warning ?? "";

@@ -7,6 +7,11 @@ declare namespace routes {
   type Public = import("./openapi.js").paths;
   type Entries = Public["/v1/accounts/{account}/entries"]["get"];
 
+  /** A public GET route with further query parameters. */
+  type Extended<R extends "/v1/transfers" | "/v1/holds" | "/v1/books/group", Q> = {
+    get: Omit<Public[R]["get"], "parameters"> & { parameters: { query?: Public[R]["get"]["parameters"]["query"] & Q } };
+  };
+
   /** The routes that are not in the OpenAPI document, in the form of those that are. */
   interface Private {
     "/console/login": {
@@ -25,6 +30,10 @@ declare namespace routes {
     "/console/statement/{account}": {
       get: Omit<Entries, "parameters"> & { parameters: { path: { account: string }; query?: Entries["parameters"]["query"] & { kind?: string; text?: string } } };
     };
+    "/console/transfers": Extended<"/v1/transfers", { payee?: string }>;
+    "/console/holds": Extended<"/v1/holds", { payee?: string }>;
+    "/console/group": Extended<"/v1/books/group", { currency?: string; in_credit?: boolean }>;
+    "/console/zones": { get: Returns<Record<string, string | undefined>> };
     "/console/ranking": Public["/v1/accounts"];
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
     "/console/in-doubt": { get: Returns<api.InDoubt> };
