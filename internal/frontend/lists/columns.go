@@ -52,7 +52,7 @@ const findColumns = "time id status from to #amount currency reference value_dat
 const transferColumns = "time id key status from to #amount currency reference value_date metadata parts"
 
 // shownColumns are those of the console's page Payments.
-const shownColumns = "time reference payer payee actor status #amount currency"
+const shownColumns = "time reference from to actor status #amount currency"
 
 // The lists. They must not be modified.
 var (
@@ -74,7 +74,7 @@ var (
 
 	// Only the console exports these.
 	PendingEntries        = Statement.with("#pending")
-	ShopLines             = Payments.shownAs("time reference payer payee #gross #fees #net currency")
+	ShopLines             = Payments.shownAs("time reference from to #gross #fees #net currency")
 	ShownPayments         = Payments.shownAs(shownColumns)
 	ShownHolds            = FoundHolds.shownAs(shownColumns).with("#hold_amount")
 	ShownDeclinedPayments = DeclinedTransfers.shownAs(shownColumns)
@@ -110,9 +110,9 @@ func (l List) with(columns ...string) List {
 }
 
 // shownAs returns the list as the console downloads it. It begins with the columns of a page, and
-// leaves out those that give the parties or the amount in another way.
+// leaves out those that repeat them or give another amount.
 func (l List) shownAs(page string) List {
-	replaced := strings.Fields("from to #amount #total " + summaryFields)
+	replaced := strings.Fields("#amount #total " + summaryFields)
 	others := slices.DeleteFunc(slices.Clone(l.HTTP), func(name string) bool { return slices.Contains(replaced, name) })
 	return define(others.String(), "", page)
 }

@@ -50,8 +50,8 @@ func (f Format) Payment(x *bank.Payment) Row {
 // ShownPayment returns a row of ShownPayments or ShownDeclinedPayments, which has the payment's summary.
 func (f Format) ShownPayment(x *bank.Payment) Row {
 	row := f.Payment(x)
-	row["payer"] = row["summary_from"]
-	row["payee"] = row["summary_to"]
+	row["from"] = row["summary_from"]
+	row["to"] = row["summary_to"]
 	row["amount"] = row["summary_amount"]
 	row["currency"] = row["summary_currency"]
 	return row
@@ -61,8 +61,6 @@ func (f Format) ShownPayment(x *bank.Payment) Row {
 // active hold, and what a declined one asked for.
 func (f Format) ShownHold(x *bank.Hold) Row {
 	row := f.Hold(x)
-	row["payer"] = x.From
-	row["payee"] = x.To
 	row["hold_amount"] = row["amount"]
 	switch x.Status {
 	case "held":

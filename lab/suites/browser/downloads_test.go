@@ -103,7 +103,7 @@ func testDownloads(p *page, b *proxiedBank) {
 	b.awaitIndex(p.t, "limit=100&owner=stall", 55)
 	today := p.localTime(time.Now())[:10]
 	days := "from=2020-01-01&to=2099-01-01"
-	short := strings.NewReplacer(":eur", "", " + ", " and ").Replace
+	short := strings.NewReplacer(":eur", "", ":usd", "", " + ", " and ").Replace
 	nonZero := func(amount string) string { return regexp.MustCompile(`^0\.00$`).ReplaceAllString(amount, "") }
 	for _, l := range []downloadable{
 		{"accounts/stall:eur?", []string{"", "kind=payment", "kind=refund", "kind=world", "text=PEARS", "text=2.10", "text=stall-bob&kind=payment", "from=" + today, "by=effective&" + days},
@@ -116,7 +116,7 @@ func testDownloads(p *page, b *proxiedBank) {
 		{"transfers?owner=stall&", []string{"", "q=pears", "account=stall:more-eur", "amount=30", "net=38", "payee=stall:more-eur", "metadata=source%3Dstall-card", days, "by=effective&" + days, "kind=declined"},
 			".lines tbody tr", `[id, cell(2), cell(3), cell(-2), cell(-1)].join(" ")`,
 			func(r map[string]string) string {
-				return short(strings.Join([]string{r["id"], r["payer"], r["payee"], r["amount"], r["currency"]}, " "))
+				return short(strings.Join([]string{r["id"], r["from"], r["to"], r["amount"], r["currency"]}, " "))
 			}},
 		{"transfers?", []string{"actor=admin&q=plums"}, ".lines tbody tr", `id`, func(r map[string]string) string { return r["id"] }},
 		{"transfers?account=stall:eur&", []string{"kind=holds", "kind=declined-holds", "kind=holds&payee=stall-bob"}, ".lines tbody tr", `id + " " + cell(-2)`,
@@ -149,7 +149,7 @@ func testDownloads(p *page, b *proxiedBank) {
 	}
 
 	p.visit("#/transfers?owner=stall")
-	require.Regexp(p.t, "^\ufefftime,reference,payer,payee,actor,status,amount,currency,id,", p.download("CSV"))
+	require.Regexp(p.t, "^\ufefftime,reference,from,to,actor,status,amount,currency,id,", p.download("CSV"))
 
 	// A download does not wait for the pause after which a typed filter applies.
 	p.visit("#/transfers?owner=stall")
@@ -203,7 +203,7 @@ func testShopFigures(p *page, b *proxiedBank) {
 	// Each list has a file name of its own, and a charge has its payee.
 	for address, name := range map[string]string{"": "payments.csv", "payouts": "payouts.csv", "refunds": "refunds.csv"} {
 		p.visit("#/" + address)
-		require.Regexp(p.t, "^\ufefftime,reference,payer,payee,gross,fees,net,currency,id,", p.download("CSV"))
+		require.Regexp(p.t, "^\ufefftime,reference,from,to,gross,fees,net,currency,id,", p.download("CSV"))
 		require.Equal(p.t, name, p.savedAs)
 	}
 	b.pay(p.t, "booth-rent", "Rent", "booth:eur @fees 500")

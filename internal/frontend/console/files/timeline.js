@@ -116,7 +116,7 @@ function drawLane(lane, percent) {
     prepared
       ? svg("rect", { class: waiting && "open", x: `${from}%`, width: `${Math.max(0.6, to - from)}%`, y: -12, height: 24, rx: 6 })
       : svg("circle", { class: good && "ok", cx: `${to}%`, r: 5 }),
-    prepared && to - from > 7 && svg("text", { class: to - from < 24 && "wide", x: `${from}%`, dx: 9, y: 4.5 }, "prepared"),
+    prepared && to - from > 12 && svg("text", { class: to - from < 24 && "wide", x: `${from}%`, dx: 9, y: 4.5 }, "prepared"),
     !waiting && svg("text", { class: good ? "done" : "done dead", x: `${to}%`, dx: 12, y: 4.5 }, good ? "committed" : prepared ? "aborted" : "refused")));
 }
 
