@@ -139,6 +139,7 @@ func amend(recorded, given sim.Options) sim.Options {
 	o.Rot = o.Rot || given.Rot
 	o.Books = o.Books || given.Books
 	o.Cards = o.Cards || given.Cards
+	o.Conditions = o.Conditions || given.Conditions
 	o.Actors = o.Actors || given.Actors
 	if given.Faults != nil {
 		o.Faults = given.Faults

@@ -79,7 +79,7 @@ func writeMutations(t *testing.T, field string) string {
 func checkRecording(t *testing.T, name string) {
 	rare := profile{"early-ack", 70, sim.Options{
 		Seed: 7, DurationMs: 20_000, Shards: 2, Replicas: 5, Clients: 4, Faults: []string{"kill", "pause"}, Checkers: []string{"durable"},
-		Splits: true, IDCheck: true, Pack: true, Rot: true, Books: true, Cards: true, Actors: true,
+		Splits: true, IDCheck: true, Pack: true, Rot: true, Books: true, Cards: true, Conditions: true, Actors: true,
 	}}
 	plain := profile{"stale-read", 30, sim.Options{DurationMs: sim.DefaultMs}}
 	survivor := profile{bug: "early-ack", budget: 2000}

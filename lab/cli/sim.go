@@ -62,6 +62,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, defaultDuration string) {
 	f.BoolVar(&o.Splits, "splits", false, "add clusters at random moments while the bank runs")
 	f.BoolVar(&o.IDCheck, "id-check", false, "let clients check their ids on all clusters, and reuse more of them")
 	f.BoolVar(&o.Books, "books", false, "let clients date payments, overdraw, open company accounts, close periods and read trial balances")
+	f.BoolVar(&o.Conditions, "conditions", false, "give payments conditions on balances, and let callers race to read and pay")
 	f.BoolVar(&o.Cards, "cards", false, "let clients book duplicated and reordered card messages, and freeze and cap wallets")
 	f.BoolVar(&o.Actors, "actors", false, "give clients tokens, and let them act for several callers")
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", defaultDuration), func(s string) error {

@@ -38,6 +38,9 @@ func (k *checker) resultsMatchModel(t *shardTruth, index uint64, entry *ledger.E
 	if k.w.o.Cards {
 		t.ref.onShortage = func(short refShortage) { k.cards.shortages.record(t, short) }
 	}
+	if k.w.o.Conditions {
+		t.ref.onDecision = func(op ledger.Operation, reason ledger.Reason) { k.conditionsAreRight(t, op, reason) }
+	}
 	n := 0
 	for i := range entry.Commands {
 		c := &entry.Commands[i]

@@ -35,6 +35,7 @@ const (
 	CheckBooks        Check = "books"        // charts agree, and closed periods do not change
 	CheckCards        Check = "cards"        // card payments are booked once and in full
 	CheckCaps         Check = "caps"         // ordinary credits respect the maximum balance
+	CheckConditions   Check = "conditions"   // conditions hold at the commit point
 	CheckPlacement    Check = "placement"    // every account is on exactly one shard
 	CheckEvents       Check = "events"       // each event is reported exactly once
 	CheckHash         Check = "hash"         // replicas at one index have the same state
@@ -60,7 +61,7 @@ func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckFinal, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
 		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckBooks,
-		CheckCards, CheckCaps,
+		CheckCards, CheckCaps, CheckConditions,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckHistory, CheckReadFirst, CheckPanic, CheckLoss,
 	}

@@ -70,7 +70,7 @@ func newClerks(w *world) clerks {
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
-	if w.o.Books || w.o.Rot || w.o.Cards || w.changesKeys() {
+	if w.o.Books || w.o.Rot || w.o.Cards || w.o.Conditions || w.changesKeys() {
 		c.share = max(c.share, 0.5)
 	}
 	return c
@@ -124,7 +124,7 @@ func (l *workload) beginClerkOperation(c *clientProc) {
 		h := k.recentHold()
 		l.changeHold(c, ledger.Transfer{ID: h.ID, Debit: h.Debit, Kind: ledger.KindExtend, UserData: uint64(l.w.wallUs()/second + k.rng.between(1, 20))})
 	default:
-		op := l.withTerms(l.drawParts())
+		op := l.lenders.withConditions(l.withTerms(l.drawParts()))
 		l.submit(c, l.content(op...))
 		// Sometimes release a hold during its capture. The release must wait for the capture.
 		if first := ledger.TransferOf(&op[0]); first.Kind == ledger.KindCapture && k.rng.chance(0.3) {

@@ -142,4 +142,5 @@
 //	Options.Books    accountant.go, terms.go, trial.go, checkbooks.go
 //	Options.Cards    cards.go, checkcards.go
 //	Options.Actors   actors.go
+//	Options.Conditions  conditions.go, checkconditions.go
 package sim

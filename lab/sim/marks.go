@@ -9,12 +9,14 @@ import "slices"
 // marks lists the marks that a simulation can reach. TestMarksMatchTheSource keeps it complete.
 var marks = []string{
 	"ledger: a FINISH advanced the audit epoch",
+	"ledger: a conditional payment gave way to a lower id",
 	"ledger: a higher number voided an audit",
 	"ledger: a past audit includes a commit that was finished later",
 	"ledger: a past balance includes a commit that was finished later",
 	"ledger: a past balance skips a cached stretch",
 	"ledger: a restore committed what was prepared at the cut",
 	"ledger: a restore left out what was prepared at the cut",
+	"ledger: deferred a conditional payment",
 	"ledger: deferred a hold of up to an amount",
 	"ledger: deferred a refund",
 	"ledger: deferred a refusal",

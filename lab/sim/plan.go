@@ -38,6 +38,8 @@ type Options struct {
 	Books bool
 	// Cards lets clients book the messages of a card network.
 	Cards bool
+	// Conditions gives payments conditions on balances, and lets callers race to read and pay.
+	Conditions bool
 	// Actors gives the clients access tokens and the names of the callers for whom they act, which
 	// the bank records with each change. Without it, the bank needs no tokens.
 	Actors bool
@@ -67,6 +69,7 @@ func (o Options) chosen() Options {
 		o.DurationMs = pick(rng, []int64{20_000, 20_000, 20_000, DefaultMs})
 	}
 	o.Actors = rng.chance(0.5) || o.Actors // production banks have tokens, however plain they are
+	o.Conditions = rng.chance(chance) || o.Conditions
 	o.Choose = false
 	return o
 }

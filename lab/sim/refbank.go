@@ -254,10 +254,16 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	// Decide. A locked accounting period takes precedence, then the refund rules, then the
-	// accounts' rules. After a refund was deferred, settled encodes the permitted refusal, not an
-	// account.
+	// conditions, then the accounts' rules. After a refund was deferred, settled encodes the permitted
+	// refusal, not an account.
+	open := false
+	if reason == ledger.ReasonNone {
+		reason, open = s.conditionRefusal(op, cross, settled)
+	}
 	if s.inLockedPeriod(op) {
 		reason = ledger.ReasonPeriodLocked
+	} else if open {
+		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonConditionFailed}
 	} else if unfit, wait := s.refundRefusal(op); wait && settled != ledger.SettledFor(unfit) {
 		return verdict{code: ledger.ResultDefer, reason: unfit}
 	} else if unfit != ledger.ReasonNone {
@@ -268,6 +274,9 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		if reason, wait = s.accountRefusal(op, effects, settled); wait {
 			return verdict{code: ledger.ResultDefer, reason: reason}
 		}
+	}
+	if s.onDecision != nil {
+		s.onDecision(op, reason)
 	}
 	// Record the outcome, even a refusal. An accepted operation then reserves its amounts, and
 	// posts them at once if this shard is its only participant.

@@ -60,7 +60,8 @@ type refShard struct {
 	// shard (docs/internals/protocol/lost-data.md).
 	greetedTerm map[shard.ID]uint64
 	refPlacement
-	onShortage func(refShortage) // may be nil
+	onShortage func(refShortage)                     // may be nil
+	onDecision func(ledger.Operation, ledger.Reason) // called before a payment is recorded; may be nil
 }
 
 // refCut is a cut: the position in the log at which an audit takes its snapshot. code says whether

@@ -159,7 +159,7 @@ func (l *workload) refundOf(payment ledger.Operation, amounts []ledger.Amount) *
 	if l.refunder.rng.chance(0.3) {
 		op = op.WithText("damaged")
 	}
-	return l.content(l.withTerms(op)...)
+	return l.content(l.lenders.withConditions(l.withTerms(op))...)
 }
 
 // submitRefund submits a refund, unless it is nil or one of its shards is not upgraded yet.

@@ -88,6 +88,9 @@ func (o Options) Flags() string {
 	if o.Cards {
 		b.WriteString(" --cards")
 	}
+	if o.Conditions {
+		b.WriteString(" --conditions")
+	}
 	if o.Actors {
 		b.WriteString(" --actors")
 	}

@@ -41,6 +41,9 @@ func operationText(op ledger.Operation) string {
 	if forces(op) {
 		text += " (forced)"
 	}
+	for _, c := range op.Conditions() {
+		text += fmt.Sprintf(" (if %d has %v to %v)", c.Account, c.Min, c.Max)
+	}
 	if link, ok := op.HoldLink(); ok {
 		text += fmt.Sprintf(" (clears %+v)", link)
 	}

@@ -156,6 +156,7 @@ type workload struct {
 	accountants       accountants
 	refunder          refunder
 	cards             *cardNetwork
+	lenders           *lenders
 	reuseRng          random     // the random stream of reuse.go
 	order             []*content // all contents, oldest first
 	byID              map[ledger.TransferID][]*content
@@ -180,6 +181,7 @@ func newWorkload(w *world) *workload {
 		reuseRng: newRandom(w.o.Seed, "reuse"), accountants: newAccountants(w.o),
 	}
 	l.cards = newCardNetwork(l)
+	l.lenders = &lenders{workload: l, rng: newRandom(w.o.Seed, "conditions")}
 	for i := range w.topology.Clusters {
 		r := w.topology.Clusters[i].Range
 		for a := r.First; a <= r.Last; a++ {
@@ -247,7 +249,7 @@ func (l *workload) recent(n int) []*content {
 // operate starts one random operation. Each specialized workload may take the client's turn first.
 // If none does, the client transfers between founding accounts, or retries, resolves or cancels.
 func (l *workload) operate(c *clientProc) {
-	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.readFeed(c) || l.keepBooks(c) || l.cards.act() {
+	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.readFeed(c) || l.keepBooks(c) || l.cards.act() || l.lenders.act() {
 		return
 	}
 	if l.rng.chance(l.w.plan.audits) {

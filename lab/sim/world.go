@@ -228,6 +228,7 @@ func (w *world) runLivenessPhase() {
 	if w.o.Splits {
 		w.until(w.now+growUs, func() bool { return len(w.check.unfinishedGrowth()) == 0 })
 	}
+	w.load.lenders.awaitCallers()
 	if !w.awaitSettled() {
 		w.fail(CheckProgress, "the bank has not settled %d s after the last fault: %s", (w.now-w.healedAtUs)/second, w.check.unsettled())
 	}
