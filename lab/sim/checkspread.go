@@ -47,6 +47,10 @@ func (k *checker) preparesInOrder(by string, m *wire.PrepareRequest) {
 		if k.belowLevel(c) {
 			k.w.fail(CheckOrder, "%s asks %s to vote on %s before all of %v are upgraded", by, m.Shard, c.ID, c.participants)
 		}
+		if conditions := c.op.Conditions(); conditions != nil { // their shard is asked last instead
+			last, _ := k.w.table.At(m.Placement).Shard(conditions[0].Account)
+			p.payerShards = slices.DeleteFunc(p.payerShards, func(id shard.ID) bool { return id == last })
+		}
 		for _, lower := range p.payerShards[:max(0, slices.Index(p.payerShards, m.Shard))] {
 			if k.truth(lower).stateOf(c) == ledger.None {
 				k.w.fail(CheckOrder, "%s asks %s to vote on %s before the earlier payer shard %s has voted", by, m.Shard, c.ID, lower)
