@@ -45,3 +45,15 @@ func TestShardOfTheConditionsIsAskedLast(t *testing.T) {
 		})
 	}
 }
+
+// A payment is sent within C1, and a split then moves the account of its condition to C4.
+func TestChildIsAskedLastAfterASplit(t *testing.T) {
+	op := coordinatorOf(false, "600>1").Operation().WithConditions([]ledger.Condition{{Account: 600, Min: new(big.Int)}})
+	routing, _ := ledger.Route(threeShards, op)
+	c := NewCoordinator(op, &routing)
+	c.Start(nil)
+
+	routing, _ = ledger.Route(fourShards, op)
+	require.Equal(t, []Action{{Kind: ActPrepare, Shard: 1}}, c.Reroute(nil, &routing, fourShards))
+	require.Equal(t, []Action{{Kind: ActPrepare, Shard: 4}}, c.OnAnswer(nil, 1, answerOf(c, 1, "yes")))
+}
