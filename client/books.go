@@ -28,7 +28,7 @@ type Books struct{ c *Client }
 // Books returns the company's books.
 func (c *Client) Books() Books { return Books{c} }
 
-// AccountType says where reports show a company account. It changes no balance.
+// AccountType says where reports show a company account, or a group of customers' accounts. It changes no balance.
 type AccountType string
 
 // Types of accounts.
@@ -72,7 +72,9 @@ type Chart struct {
 	ClosingThrough string         `json:"closing_through,omitempty" doc:"The last day of a close that is running or was interrupted. Repeat the close to complete it."`
 	Changes        []PeriodChange `json:"changes" nullable:"false" doc:"Every close and reopening, oldest first."`
 	TypeChanges    []TypeChange   `json:"type_changes,omitempty" doc:"Every change of an account's type, oldest first."`
-	// Unchanged is set by SetTimeZone, Close and Reopen if they had nothing to do.
+	Groups         []AccountGroup `json:"groups,omitempty" doc:"The groups of customers' accounts. An account is in the first one that matches."`
+	GroupChanges   []GroupChange  `json:"group_changes,omitempty" doc:"Every change of the groups, oldest first."`
+	// Unchanged is set by SetTimeZone, Close, Reopen, SetGroup and RemoveGroup if they had nothing to do.
 	Unchanged bool `json:"unchanged,omitempty" doc:"True in the response to a change if the books were already as requested."`
 }
 
@@ -137,6 +139,7 @@ func (b Books) chartOf(c chart.Copy) Chart {
 		}
 		before.Add(e)
 	}
+	out.addGroups(&c)
 	return out
 }
 
@@ -318,6 +321,8 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is not refundable. To change it: raftbank account set %s --refundable true", e.Text, cmdline.Word(e.Text)))
 	case errors.Is(err, chart.ErrPayoutLevel):
 		return needsBooksLevel("marking a payout account is")
+	case errors.Is(err, chart.ErrGroupLevel):
+		return needsBooksLevel("groups of customers' accounts are")
 	case errors.Is(err, chart.ErrAlwaysPayout):
 		return badBooks("payout cannot be false for %s: @world, @fx, asset accounts, and non-revenue accounts that are set to not refundable are always payout accounts", e.Text)
 	case errors.Is(err, chart.ErrPayout):
@@ -335,6 +340,8 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 		return overtakenIf(true, refused(ReasonOtherSettings, "%s was reopened while it was being closed", dateOf(e.Day)))
 	case errors.Is(err, chart.ErrFull) && e.Kind == ledger.ChartOpen && c.Named(e.Text) == nil && len(c.Entries) < ledger.MaxChartEntries:
 		return refused(ReasonFull, "cannot open account %s: a bank can have at most %d company accounts beside @world, @fees and @fx", e.Text, shard.MaxBankAccounts)
+	case errors.Is(err, chart.ErrFull) && e.Kind.List() == ledger.GroupList:
+		return refused(ReasonFull, "cannot change the group %s: a chart can have at most %d groups, and %d changes of them", e.Text, shard.MaxPatterns, ledger.MaxGroupEntries)
 	case errors.Is(err, chart.ErrFull):
 		return refused(ReasonFull, "the company's books have reached their limit of %d changes", ledger.MaxChartEntries)
 	}

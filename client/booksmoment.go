@@ -49,7 +49,7 @@ type moment struct {
 	Span ledger.Span
 	Rows map[shard.ID]uint64 // the length of each cluster's history; it includes every payment up to that time
 
-	chart *ledger.Chart // with the report's types; not in cursors
+	chart *ledger.Chart // with the report's types and groups; not in cursors
 }
 
 // finalizePeriod chooses the commit time up to which a report includes payments, and waits until

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
 	"sync"
 
 	"raftbank/internal/client/conn"
@@ -24,6 +23,8 @@ type eventPages struct {
 	// next and more are as in Events, provided that every event of the pages can be completed.
 	next string
 	more bool
+
+	resume string // as in Events
 }
 
 // readEvents reads the events after a position of this bank. If it takes several rounds, the
@@ -35,6 +36,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	if err != nil {
 		out.Silent = round.silent
 		out.Obstacles = round.obstacles
+		out.Resume = round.resume
 		return out, err
 	}
 	var fetching sync.WaitGroup
@@ -109,13 +111,16 @@ func (c *Client) askEvents(ctx context.Context, q EventQuery) (round eventPages,
 	if len(round.silent) == len(clusters) {
 		return round, errs[0]
 	}
+	if round.resume = p.beforeLosses(pages); round.resume != "" {
+		return round, errEventsLost
+	}
 	round.from = position{p.bank, slices.Clone(p.rows)}
 	round.pages = make([]*serverapi.Events, len(pages))
 	for i := range pages {
 		if errs[i] == nil && p.reached(c.parentIndex(i), pages[i].First) {
 			round.pages[i] = &pages[i]
 			round.more = round.more || pages[i].More
-			p.rows[i] = strconv.FormatUint(pages[i].Next, 10)
+			p.rows[i] = pages[i].CursorAt(pages[i].Next).String()
 		}
 	}
 	round.next = p.String()
@@ -170,13 +175,13 @@ func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *event
 				break
 			}
 			e.Cluster = clusterName
-			e.After = p.withRow(i, row.Row+1)
+			e.After = p.withRow(i, page.CursorAt(row.Row+1))
 			out.Events = append(out.Events, e)
 		}
 		if wait.WaitsFor != "" {
 			out.Waiting = append(out.Waiting, wait)
 		}
-		p.rows[i] = strconv.FormatUint(page.Next, 10)
+		p.rows[i] = page.CursorAt(page.Next).String()
 		out.More = out.More || page.More
 	}
 	out.Next = p.String()

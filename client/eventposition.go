@@ -3,8 +3,9 @@ package client
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
+
+	"raftbank/internal/serverapi"
 )
 
 // position is a reader's place in the event feed: the next row of each cluster's history, in the
@@ -12,19 +13,19 @@ import (
 // its first own row.
 type position struct {
 	bank string   // the bank's id, in hex; empty until a cluster has answered
-	rows []string // an empty string means the current end of that cluster's history
+	rows []string // each a serverapi.EventCursor, or empty for the current end of that cluster's history
 }
 
 // String returns the text that Client.position reads.
 func (p *position) String() string { return p.bank + "." + strings.Join(p.rows, ".") }
 
 // withRow returns the text of the position that differs from p in the row of one cluster.
-func (p *position) withRow(cluster int, row uint64) string {
+func (p *position) withRow(cluster int, row serverapi.EventCursor) string {
 	b := append(make([]byte, 0, 128), p.bank...) // on the stack
 	for i, text := range p.rows {
 		b = append(b, '.')
 		if i == cluster {
-			b = strconv.AppendUint(b, row, 10)
+			b = row.AppendTo(b)
 		} else {
 			b = append(b, text...)
 		}
@@ -40,31 +41,45 @@ func (p *position) reached(parent int, first uint64) bool {
 	if parent < 0 {
 		return true
 	}
-	row, err := strconv.ParseUint(p.rows[parent], 10, 64)
-	return err == nil && row >= first
+	cursor, ok := serverapi.ParseEventCursor(p.rows[parent])
+	return ok && cursor.Row >= first
 }
 
 // inherit converts p, a position in a bank from which this bank was restored, to a position in this
 // bank. shared has, for each cluster, the number of rows that both banks have in common; it lacks
 // the clusters that either bank added later. clamped reports whether p was beyond the common rows
-// on any cluster. ok is false if a row is not a number.
+// on any cluster. ok is false if a row is invalid.
 func (p *position) inherit(bank string, shared []uint64, clusters int) (own position, clamped, ok bool) {
 	own.bank = bank
 	for i, text := range p.rows {
-		row, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
+		cursor, valid := serverapi.ParseEventCursor(text)
+		if !valid {
 			return own, false, false
 		}
 		limit := uint64(0)
 		if i < len(shared) {
 			limit = shared[i]
 		}
-		clamped = clamped || row > limit
+		clamped = clamped || cursor.Row > limit
+		cursor.Row = min(cursor.Row, limit)
 		if i < clusters {
-			own.rows = append(own.rows, strconv.FormatUint(min(row, limit), 10))
+			own.rows = append(own.rows, cursor.String())
 		}
 	}
 	return own, clamped, true
+}
+
+// beforeLosses returns the text of the position that is before all rows which the clusters report as
+// lost, or "" if they report none.
+func (p *position) beforeLosses(pages []serverapi.Events) (text string) {
+	resume := position{p.bank, slices.Clone(p.rows)}
+	for i := range pages {
+		if page := &pages[i]; page.Lost {
+			resume.rows[i] = page.CursorAt(page.Next).String()
+			text = resume.String()
+		}
+	}
+	return text
 }
 
 // position reads a position. It has a row for every cluster, and more if it is from a newer table.

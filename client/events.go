@@ -19,9 +19,11 @@ import (
 const Now = "now"
 
 // ErrOtherBank means that an event position is not in this bank's feed. A restored bank accepts the
-// positions of the old bank up to the backup. For a position after the backup, Events.Resume says
-// where to continue.
+// positions of the old bank up to the backup. For a position after the backup, or after events that a
+// cluster has lost with the end of its log, Events.Resume says where to continue.
 var ErrOtherBank = errors.New("this event position belongs to another bank")
+
+var errEventsLost = fmt.Errorf("%w, or follows events that this bank has lost: continue at Events.Resume", ErrOtherBank)
 
 // Events is a page of the event feed.
 type Events struct {
@@ -29,9 +31,8 @@ type Events struct {
 	Next   string   // the position to pass to the next call
 	Silent []string // clusters that did not answer; their events come later
 	More   bool     // a cluster that answered has further rows, which the next call reads
-	// Resume is set only together with ErrOtherBank, if this bank was restored from the position's
-	// bank and lacks events that precede the position. A reader that continues at Resume misses no
-	// event of this bank.
+	// Resume is set only together with ErrOtherBank, if this bank has lost events that precede the
+	// position, through a restore or damage. A reader that continues at Resume misses no event of this bank.
 	Resume string
 	// Waiting lists the clusters that answered, but whose next event needs a cluster in Silent.
 	Waiting []EventWait
@@ -86,7 +87,7 @@ func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
 // eventsOf reads events, and translates the position if it turns out to be another bank's.
 func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	out, err := c.readEvents(ctx, q)
-	if !errors.Is(err, ErrOtherBank) && !errors.Is(err, ErrRefused) { // a server refuses a row that it lacks
+	if out.Resume != "" || !errors.Is(err, ErrOtherBank) && !errors.Is(err, ErrRefused) { // a server refuses a row that it lacks
 		return out, err
 	}
 	p, invalid := c.position(q.After)

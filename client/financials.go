@@ -33,7 +33,7 @@ type BalanceCurrency struct {
 	// Claims is the sum of the other three sections, and equals Assets.Total.
 	Claims string `json:"claims" doc:"Liabilities, equity and unclassified together. It equals the total of the assets."`
 	// OwedToCustomers is net: OwedGross minus Overdrawn. Only a gross balance sheet has those two.
-	OwedToCustomers string `json:"owed_to_customers" doc:"The net amount: the customers' positive balances minus the overdrawn ones."`
+	OwedToCustomers string `json:"owed_to_customers" doc:"The net amount: the customers' positive balances minus the overdrawn ones. It has nothing that is shown in a group of assets."`
 	OwedGross       string `json:"owed_gross,omitempty" doc:"With gross, the customers' positive balances."`
 	Overdrawn       string `json:"overdrawn,omitempty" doc:"With gross, what overdrawn customers owe the company."`
 }
@@ -54,7 +54,7 @@ type ReportSection struct {
 // ReportLine is an account or a group with one amount.
 type ReportLine struct {
 	Name   string `json:"name"`
-	Kind   string `json:"kind" enum:"company,group,in_transit,earnings,year_earnings,subtotal,overdrawn"`
+	Kind   string `json:"kind" enum:"company,group,in_transit,earnings,year_earnings,subtotal,overdrawn,overpaid"`
 	Amount string `json:"amount"`
 }
 
@@ -75,10 +75,10 @@ func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatem
 	if len(q.Groups) == 0 {
 		// An income statement shows no customer groups. Put all named accounts into one group, so
 		// that the trial balance cannot exceed the limit on groups. The servers derive this
-		// group's sums from those of the default groups.
+		// group's sums from those that they have prepared.
 		q.Groups = []string{"*"}
 	}
-	t, err := b.TrialBalance(ctx, q)
+	t, err := b.trialBalance(ctx, q, false)
 	return t.IncomeStatement(), err
 }
 
@@ -86,8 +86,8 @@ func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatem
 type BalanceSheetQuery struct {
 	ReportQuery
 	// Gross shows the customers' negative balances as assets, instead of deducting them from the
-	// liabilities. This takes more work: the servers read every account, and the payments made
-	// since the end of the period.
+	// liabilities. Positive balances in a group of assets become liabilities. This takes more work: the
+	// servers read every account, and the payments made since the end of the period.
 	Gross bool
 }
 
@@ -101,7 +101,7 @@ func (b Books) BalanceSheet(ctx context.Context, q BalanceSheetQuery) (BalanceSh
 		q.From = ""
 	}
 	return withCurrentTable(b.c, func(c *Client) (BalanceSheet, error) {
-		d, err := c.Books().draft(ctx, q.ReportQuery)
+		d, err := c.Books().draft(ctx, q.ReportQuery, true)
 		if err == nil && q.Gross {
 			err = c.Books().separateOverdrawn(ctx, d)
 		}
@@ -157,7 +157,7 @@ func balanceOf(c *TrialCurrency, yearFrom string, gross bool) BalanceCurrency {
 		if l.Kind == LineOverdrawn {
 			overdrawn = plus(overdrawn, l.ClosingDebit)
 		}
-		if l.Kind == LineGroup || l.Kind == LineOverdrawn {
+		if l.Kind == LineGroup && l.Type == Liability || l.Kind == LineOverdrawn || l.Kind == LineOverpaid {
 			b.OwedToCustomers = plus(b.OwedToCustomers, credit)
 		}
 		switch {

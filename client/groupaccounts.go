@@ -38,7 +38,8 @@ type groupCursor struct {
 	Group  string
 	After  string // a name or number
 
-	Overdrawn bool `json:",omitempty"`
+	Overdrawn bool              `json:",omitempty"`
+	Chart     shard.ChartGroups `json:",omitempty"` // of the report
 }
 
 const groupPrefix = "G"
@@ -46,8 +47,9 @@ const groupPrefix = "G"
 // GroupAccounts returns a page of the accounts in a group, in all currencies, with the columns of a trial
 // balance. The lines of all pages add up to the group's line.
 //
-// Without q.Groups, a name that is no default group is its own pattern. For example, *:principal
-// lists ana:loan-1:principal, unless an account such as ben:principal makes it a default group.
+// Without q.Groups, a name that is neither a group of the chart nor a default group is its own pattern.
+// For example, *:principal lists ana:loan-1:principal, unless an account such as ben:principal makes
+// it a default group.
 //
 // Errors: ErrClosed; *Error: usage, refused for an invalid cursor, unavailable.
 func (b Books) GroupAccounts(ctx context.Context, q GroupQuery) (GroupPage, error) {
@@ -93,7 +95,8 @@ func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage,
 			}
 			opening := d.opening()
 			if sums, ok := trialSumsOf(opening.Neg(opening), &d.debits, &d.credits); ok {
-				page.Lines = append(page.Lines, TrialLine{cmp.Or(d.head.Name, d.head.Account), LineCustomer, Liability, Currency(d.head.Currency), sums})
+				t := customerType(at.Chart.Of(d.head.Name).Asset)
+				page.Lines = append(page.Lines, TrialLine{cmp.Or(d.head.Name, d.head.Account), LineCustomer, t, Currency(d.head.Currency), sums})
 			}
 		}
 	}
@@ -108,19 +111,25 @@ func (b Books) groupStart(ctx context.Context, q GroupQuery) (at groupCursor, er
 		return at, b.resume(ctx, &at.Moment, q.Period, q.After)
 	}
 	at = groupCursor{Groups: q.Groups, Group: q.Group}
-	if !shard.Grouping(at.Groups).Has(at.Group) && !at.useOwnPattern() {
+	if at.Moment, _, err = b.finalizePeriodInYear(ctx, q.ReportQuery); err != nil {
+		return at, err
+	}
+	at.Moment.Rows = nil
+	at.Chart = at.Moment.chart.Groups
+	if !shard.Grouping(at.Groups).Has(at.Group) && !at.inChart() && !at.useOwnPattern() {
 		return at, badBooks("%.100q is not a group of this report: use the name of a group's line, such as *:wallet, with the same patterns", q.Group)
 	}
-	at.Moment, _, err = b.finalizePeriodInYear(ctx, q.ReportQuery)
-	at.Moment.Rows = nil
-	return at, err
+	return at, nil
 }
+
+// inChart reports whether the group is one that the chart stores.
+func (at *groupCursor) inChart() bool { return len(at.Groups) == 0 && at.Chart.Index(at.Group) >= 0 }
 
 // useOwnPattern makes the group's name the only pattern, and reports whether it could. It never
 // replaces the caller's patterns, and takes a name without * for a mistake.
 func (at *groupCursor) useOwnPattern() bool {
 	own := shard.Grouping{at.Group}
-	if len(at.Groups) > 0 || !strings.Contains(at.Group, "*") || own.Check() != nil {
+	if len(at.Groups) > 0 || at.inChart() || !strings.Contains(at.Group, "*") || own.Check() != nil {
 		return false
 	}
 	at.Groups = own
@@ -146,7 +155,7 @@ func (b Books) groupNames(ctx context.Context, at *groupCursor, limit int) (name
 		return names[:min(len(names), limit)], nil
 	}
 	pages, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (serverapi.GroupPage, error) {
-		q := &serverapi.ReportQuery{Patterns: at.Groups, Group: at.Group, AfterName: at.After, Limit: limit}
+		q := &serverapi.ReportQuery{Patterns: at.Groups, ChartGroups: at.Chart, Group: at.Group, AfterName: at.After, Limit: limit}
 		return askReport(ctx, b.c, s, query.Group, q)
 	})
 	for _, page := range pages {

@@ -36,7 +36,7 @@ type JournalPage struct {
 // Posting is one side of one part of a payment.
 type Posting struct {
 	Account  string      `json:"account" doc:"Its name, or else its number. The opening balances of the numbered accounts are one posting to 'numbered'."`
-	Type     AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified" doc:"Customers' accounts are liabilities."`
+	Type     AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified" doc:"A customer's account is a liability, unless the chart has it in a group of assets."`
 	Amount   string      `json:"amount" doc:"In minor units: positive for a debit, which is the account that pays, and negative for a credit."`
 	Currency Currency    `json:"currency,omitempty"`
 }
@@ -177,7 +177,8 @@ func (b Books) journalPayments(ctx context.Context, lines []*serverapi.Payment, 
 		if own := chart.Account(shard.Account(a)); own != nil {
 			return Posting{own.Name, AccountType(own.Type.String()), amount, currency}
 		}
-		return Posting{names[a], Liability, amount, currency}
+		isAsset := a.Opened() && chart.Groups.Of(names[a]).Asset // no pattern matches an account without a name
+		return Posting{names[a], customerType(isAsset), amount, currency}
 	}
 	names[0] = shard.GroupNumbered
 	payments := make([]JournalPayment, len(lines))

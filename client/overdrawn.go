@@ -15,7 +15,7 @@ import (
 // CustomerBalances adds up the customers' balances in one currency, in minor units.
 type CustomerBalances struct {
 	Owed      string `json:"owed"`      // the positive ones, which the company owes
-	Overdrawn string `json:"overdrawn"` // the negative ones, as a positive amount
+	Overdrawn string `json:"overdrawn"` // the negative ones, including loans, as a positive amount
 	Net       string `json:"net"`       // Owed minus Overdrawn
 }
 
@@ -43,8 +43,9 @@ func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalan
 }
 
 // separateOverdrawn moves the negative closing balances from a draft's groups to separate lines.
+// In a group of assets those balances are the normal ones, so it moves the positive ones.
 func (b Books) separateOverdrawn(ctx context.Context, d *trialDraft) error {
-	q := serverapi.ReportQuery{Span: d.Span, Patterns: d.query.Groups}
+	q := serverapi.ReportQuery{Span: d.Span, Patterns: d.query.Groups, ChartGroups: d.chart.Groups}
 	q.From = q.To
 	shares, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (debts, error) { return b.debts(ctx, s, q) })
 	if err := cmp.Or(errs...); err != nil {
@@ -56,10 +57,20 @@ func (b Books) separateOverdrawn(ctx context.Context, d *trialDraft) error {
 			all.add(key, amount)
 		}
 	}
-	for key, amount := range all {
-		if group := d.sums[key]; group != nil { // otherwise the report says that it does not add up
-			group.Opening.Sub(group.Opening, amount)
+	for key, group := range d.sums {
+		line := TrialLine{Name: key.Group, Kind: LineOverdrawn, Type: Asset, Currency: Currency(key.Currency.String())}
+		moved := cmp.Or(all[key], new(big.Int)) // debits minus credits
+		if key.Asset {
+			line.Kind, line.Type = LineOverpaid, Liability
+			closing := new(big.Int).Add(group.Opening, group.Debits)
+			closing.Sub(closing, group.Credits)
+			moved = closing.Sub(closing, moved)
 		}
+		group.Opening.Sub(group.Opening, moved)
+		d.addBalance(line, moved)
+		delete(all, key)
+	}
+	for key, amount := range all { // any debt that is left makes the report say that it does not add up
 		d.addBalance(TrialLine{Name: key.Group, Kind: LineOverdrawn, Type: Asset, Currency: Currency(key.Currency.String())}, amount)
 	}
 	return nil
@@ -90,7 +101,7 @@ func (b Books) debts(ctx context.Context, s shard.ID, q serverapi.ReportQuery) (
 				return nil, err
 			}
 			_, debt := bySign(a.closing())
-			found.add(serverapi.TrialKey{Group: shard.GroupName(q.Patterns.Key(a.head.Name)), Currency: shard.CurrencyOf(a.head.Currency)}, debt)
+			found.add(q.TrialKey(a.head.Name, shard.CurrencyOf(a.head.Currency)), debt)
 		}
 		if page.Next == 0 {
 			return found, nil

@@ -21,8 +21,9 @@ type ReportQuery struct {
 	Period
 	// Groups are patterns for the names of customers' accounts, in which * stands for any characters. An
 	// account is in the first one that matches, or else in the group "other". Without patterns, accounts
-	// are grouped by what follows their owner: ana:wallet is in *:wallet. Accounts without a name are
-	// always in the group "numbered".
+	// are in the chart's groups, or else grouped by what follows their owner: ana:wallet is in *:wallet.
+	// Accounts without a name are always in the group "numbered". Patterns never change an account's
+	// type, so one that matches both assets and liabilities has a line for each.
 	Groups []string
 	// YearStart is the month and day on which financial years begin, such as 04-01. If it is set,
 	// revenue and expenses from before the financial year in which the period begins count as
@@ -45,6 +46,7 @@ const (
 	LineInTransit = "in_transit" // transfers from below format level 2, posted by only some clusters
 	LineSubtotal  = "subtotal"   // repeats the amounts of the company accounts before it
 	LineOverdrawn = "overdrawn"  // a group's negative balances, in a gross balance sheet
+	LineOverpaid  = "overpaid"   // the positive balances in a group of assets, in a gross balance sheet
 )
 
 // TrialBalance has every account's movements in a period, and its balances before and after.
@@ -65,7 +67,7 @@ type TrialCurrency struct {
 type TrialLine struct {
 	Name     string      `json:"name"`
 	Kind     string      `json:"kind" enum:"company,group,customer,in_transit,earnings,subtotal"`
-	Type     AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified" doc:"Customers' accounts are liabilities."`
+	Type     AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified" doc:"Customers' accounts are liabilities, unless the chart has them in a group of assets."`
 	Currency Currency    `json:"currency,omitempty"`
 	TrialSums
 }
@@ -87,8 +89,12 @@ type TrialSums struct {
 //
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
 func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, error) {
+	return b.trialBalance(ctx, q, true)
+}
+
+func (b Books) trialBalance(ctx context.Context, q ReportQuery, withChartGroups bool) (TrialBalance, error) {
 	return withCurrentTable(b.c, func(c *Client) (TrialBalance, error) {
-		d, err := c.Books().draft(ctx, q)
+		d, err := c.Books().draft(ctx, q, withChartGroups)
 		if err != nil {
 			return TrialBalance{}, err
 		}
@@ -106,13 +112,16 @@ type trialDraft struct {
 }
 
 // draft finalizes a query's period and reads its sums.
-func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
+func (b Books) draft(ctx context.Context, q ReportQuery, withChartGroups bool) (*trialDraft, error) {
 	if err := shard.Grouping(q.Groups).Check(); err != nil {
 		return nil, badBooks("%v", err)
 	}
 	m, yearFrom, err := b.finalizePeriodInYear(ctx, q)
 	if err != nil {
 		return nil, err
+	}
+	if !withChartGroups {
+		m.chart.Groups = nil
 	}
 	d := &trialDraft{moment: m, query: q, yearFrom: yearFrom}
 	d.sums, err = b.readSums(ctx, m, q)
@@ -141,7 +150,7 @@ func (b Books) readSums(ctx context.Context, m moment, q ReportQuery) (map[serve
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (none struct{}, _ error) {
-		if err := sums.read(ctx, b.c, s, serverapi.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: q.Groups}); err != nil {
+		if err := sums.read(ctx, b.c, s, serverapi.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: q.Groups, ChartGroups: m.chart.Groups}); err != nil {
 			sums.failed.Do(func() { sums.err = err })
 			fail(err) // the other clusters need not go on
 		}
@@ -171,7 +180,8 @@ func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q serverapi
 		case err != nil:
 			return err
 		case page.TooManyGroups || t.add(page.Sums) > serverapi.MaxGroups:
-			return badBooks("the customers' accounts fall into more than %d groups: give patterns for the groups, for example *:wallet, or * for all", serverapi.MaxGroups)
+			return badBooks("the customers' accounts fall into more than %d groups: give patterns for the groups, for example *:wallet, or * for all. "+
+				"To store a pattern for all periods that are not closed yet: raftbank books set-group PATTERN --type TYPE", serverapi.MaxGroups)
 		case page.Next == 0:
 			t.progress.add(q.End - q.Row)
 			return nil
@@ -246,7 +256,7 @@ func compareLines(a, b TrialLine) int {
 
 // trialLineOf returns the line of some sums. ok is false if they are all zero.
 func trialLineOf(s *serverapi.TrialSum, c *ledger.Chart) (l TrialLine, ok bool) {
-	l = TrialLine{Name: s.Group, Kind: LineGroup, Type: Liability, Currency: Currency(s.Currency.String())}
+	l = TrialLine{Name: s.Group, Kind: LineGroup, Type: customerType(s.Asset), Currency: Currency(s.Currency.String())}
 	switch own := c.Account(s.Account); {
 	case own != nil:
 		l.Name, l.Kind, l.Type = own.Name, LineCompany, AccountType(own.Type.String())

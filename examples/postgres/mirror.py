@@ -26,8 +26,8 @@ def copy_page(db: Database, bank: Bank) -> bool:
         except RefusedError as error:
             if error.code != "other_bank":
                 raise
-            # No event says which payments a restore has lost, so `resume` is of no use here.
-            logging.warning("the bank was restored or replaced; rebuilding the mirror")
+            # No event says which payments were lost, so `resume` is of no use here.
+            logging.warning("the bank has lost events or was replaced; rebuilding the mirror")
             _start_rebuild(db)
             return True
         if feed["position"] is None:

@@ -103,3 +103,19 @@ func (b Books) Reopen(ctx context.Context, from string) (client.Chart, error) {
 	}
 	return b.client.Books().Reopen(ctx, from)
 }
+
+// SetGroup stores a group of customers' accounts.
+func (b Books) SetGroup(ctx context.Context, pattern string, t client.AccountType) (client.Chart, error) {
+	if err := b.who.needBankWide(rightAccounts); err != nil {
+		return client.Chart{}, err
+	}
+	return b.client.Books().SetGroup(ctx, pattern, t)
+}
+
+// RemoveGroup removes a group of customers' accounts.
+func (b Books) RemoveGroup(ctx context.Context, pattern string) (client.Chart, error) {
+	if err := b.who.needBankWide(rightAccounts); err != nil {
+		return client.Chart{}, err
+	}
+	return b.client.Books().RemoveGroup(ctx, pattern)
+}

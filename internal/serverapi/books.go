@@ -26,6 +26,9 @@ type ChartCopy struct {
 	Refunds []byte `json:"refunds,omitempty"`  // the ledger.RefundList
 	Payouts []byte `json:"payouts,omitempty"`  // the ledger.PayoutList
 	Actors  []byte `json:"actors,omitempty"`   // for ledger.ChartActors.Decode
+	// Groups is the ledger.GroupList, and GroupTimesNs has its times.
+	Groups       []byte `json:"groups,omitempty"`
+	GroupTimesNs []byte `json:"group_times_ns,omitempty"`
 	// FoundedNs is the time of the shard's first row. The first Rows rows have every payment that is
 	// committed before FinalBeforeNs.
 	FoundedNs     int64  `json:"founded_ns"`
@@ -45,9 +48,18 @@ type ReportQuery struct {
 	Patterns  shard.Grouping `json:"patterns,omitempty"`
 	Group     string         `json:"group,omitempty"`
 	AfterName string         `json:"after_name,omitempty"`
+	// ChartGroups are those that the chart had for the span. The client chooses them, so that all shards
+	// use the same ones.
+	ChartGroups shard.ChartGroups `json:"chart_groups,omitempty"`
 	// Below limits the lines of a DatedPage to those with a lower key.
 	Below *LineKey `json:"below,omitempty"`
 	Limit int      `json:"limit,omitempty"` // of lines or names; at most MaxReportLines
+}
+
+// TrialKey returns the line of a customer's account.
+func (q *ReportQuery) TrialKey(name string, currency shard.Currency) TrialKey {
+	group := q.ChartGroups.Key(q.Patterns, name)
+	return TrialKey{Group: shard.GroupName(group.Key), Asset: group.Asset, Currency: currency}
 }
 
 // TrialPage has the sums of a range of one shard's rows. A trial balance is the sum of all pages of
@@ -65,6 +77,7 @@ type TrialKey struct {
 	Account  shard.Account  `json:"account,omitempty"`
 	Group    string         `json:"group,omitempty"`
 	Currency shard.Currency `json:"currency,omitempty"`
+	Asset    bool           `json:"asset,omitempty"` // of a group; otherwise it is a liability
 }
 
 // TrialSum has the sums of the debits and credits of one line of a trial balance.

@@ -448,7 +448,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
-              summary: "Payments that C1 has acknowledged since 2027-01-15 08:00:00 +0000 UTC may be lost. Senders must send them again with the same ids, and readers of events must go back to that time. Run raftbank status for details."
+              summary: "Payments that C1 has acknowledged since 2027-01-15 08:00:00 +0000 UTC may be lost. Senders must send them again with the same ids. Run raftbank status for details."
 
   - name: the id filter outgrows the smallest limit in its cluster, which then gets more memory
     interval: 1m

@@ -28,6 +28,7 @@ import (
 // accountants holds the settings and the results of the bookkeeping workload.
 type accountants struct {
 	rng      random
+	groupRNG random
 	share    float64         // fraction of the clients' operations
 	accounts []shard.Account // company accounts whose opening has completed
 	trials   []*trial        // trial balances that were read to the last page
@@ -38,10 +39,11 @@ const maxChartRounds = 30
 
 var chartKindNames = map[ledger.ChartKind]string{
 	ledger.ChartOpen: "open", ledger.ChartType: "type", ledger.ChartZone: "zone", ledger.ChartLock: "close", ledger.ChartReopen: "reopen",
+	ledger.ChartGroup: "group", ledger.ChartNoGroup: "removal of a group",
 }
 
 func newAccountants(o Options) accountants {
-	a := accountants{rng: newRandom(o.Seed, "accountants")}
+	a := accountants{rng: newRandom(o.Seed, "accountants"), groupRNG: newRandom(o.Seed, "groups")}
 	if o.Books {
 		a.share = pick(a.rng, []float64{0.03, 0.08, 0.15})
 	}
@@ -60,11 +62,26 @@ func (l *workload) keepBooks(c *clientProc) bool {
 		return true
 	}
 	l.updateChart(c, l.drawChartUpdate(), 0, maxChartRounds)
+	l.changeGroup(c)
 	other := pick(rng, l.w.clients)
 	if rng.chance(0.3) {
 		l.soon(other, 20*millisecond, func() { l.updateChart(other, l.drawChartUpdate(), 0, maxChartRounds) })
 	}
 	return true
+}
+
+// changeGroup may begin to set or remove a group of customers' accounts.
+func (l *workload) changeGroup(c *clientProc) {
+	rng := l.accountants.groupRNG
+	if !rng.chance(0.15) {
+		return
+	}
+	e := ledger.ChartEntry{Kind: ledger.ChartNoGroup, Text: pick(rng, groupPatterns)}
+	if rng.chance(0.8) {
+		e.Kind = ledger.ChartGroup
+		e.Type = pick(rng, []ledger.AccountType{ledger.TypeAsset, ledger.TypeAsset, ledger.TypeLiability})
+	}
+	l.updateChart(c, &chart.Update{Entry: e}, 0, maxChartRounds)
 }
 
 // drawChartUpdate draws a chart entry. Some updates also set whether the account allows refunds, or
@@ -196,6 +213,9 @@ func (l *workload) finishChartUpdate(u *chart.Update, result *ledger.Chart) {
 		l.w.check.settingsAreEverywhere(result)
 	}
 	e := u.Entry
+	if e.Kind.List() == ledger.GroupList {
+		l.w.check.groupsAreEverywhere(result)
+	}
 	l.w.count("books", "completed: "+chartKindNames[e.Kind], 1)
 	switch a := result.Named(e.Text); {
 	case e.Kind == ledger.ChartLock && result.Closed < e.Day:
@@ -233,6 +253,7 @@ func (l *workload) beginTrial(c *clientProc, t *trial, rounds int) {
 		}
 		if wait := chart.AwaitFinal(copies, t.query.KnownNs); copies != nil && wait.Done() {
 			t.setZone(chart.Longest(copies).Chart.Zone)
+			t.query.ChartGroups = copies[0].ForReport(&t.query.Span, l.w.plan.bankAccounts).Groups
 			l.readTrial(c, t, copies, version, 0)
 		} else if rounds > 0 {
 			l.soon(c, 400*millisecond, func() { l.beginTrial(c, t, rounds-1) })

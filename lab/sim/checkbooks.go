@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -108,6 +109,16 @@ func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	if string(state.EncodedList(ledger.PayoutList)) != strings.Join(want.payoutSettings, "") || slices.ContainsFunc(got.Accounts, differs) {
 		k.w.fail(CheckBooks, "%s has the accounts %+v, the model has the payout settings %q", whose, got.Accounts, want.payoutSettings)
 	}
+	types := map[string]ledger.AccountType{}
+	for _, g := range got.Groups {
+		types[g.Pattern] = ledger.TypeLiability
+		if g.Asset {
+			types[g.Pattern] = ledger.TypeAsset
+		}
+	}
+	if !maps.Equal(types, want.groupTypes()) {
+		k.w.fail(CheckBooks, "%s has the groups %+v, the model has the entries %q", whose, got.Groups, want.groups)
+	}
 }
 
 // settingsAreEverywhere checks that a client reports a change of refund or payout settings as
@@ -116,6 +127,13 @@ func (k *checker) settingsAreEverywhere(reported *ledger.Chart) {
 	for _, t := range k.shards {
 		k.hasSettings(t.id, t.ref.chart.refundSettings, reported.RefundSettings)
 		k.hasSettings(t.id, t.ref.chart.payoutSettings, reported.PayoutSettings)
+	}
+}
+
+// groupsAreEverywhere is settingsAreEverywhere for a change of the groups.
+func (k *checker) groupsAreEverywhere(reported *ledger.Chart) {
+	for _, t := range k.shards {
+		k.hasSettings(t.id, t.ref.chart.groups, reported.GroupEntries)
 	}
 }
 

@@ -3,7 +3,11 @@ package sim
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Only the leader and one follower have a payment. The follower loses it with its last block, and
@@ -113,4 +117,43 @@ func TestScenarioAwaitedServerGetsItsDirectoryBack(t *testing.T) {
 	leader.current, leader.currentSynced = new(leader.disk.copy()), leader.synced
 	leader.lost, leader.suspect = true, string(faultReturn)
 	b.finish()
+}
+
+// A reader of events has seen a payment that the cluster then loses, and a new payment takes its row.
+// The reader must be sent back to that row. As above, the final checks do not run.
+func TestScenarioReaderOfALostPaymentMissesNoNewOne(t *testing.T) {
+	b := newSteadyBank(t, millisecond)
+	b.kill(b.follower(1))
+	damaged := []*server{b.leader(1), b.follower(1)}
+	pay := func() {
+		paid := false
+		b.transfer(1, 2, func() { paid = true })
+		b.runUntil("the payment's answer", func() bool { return paid })
+	}
+	read := func(after *serverapi.Events) serverapi.Events {
+		page, err := eventsIn(b.leader(1).machine.State(), query.EventsArgs{Cursor: after.CursorAt(after.Next).String()})
+		require.NoError(t, err)
+		return page
+	}
+	before := read(&serverapi.Events{})
+	pay()
+	seen := read(&before)
+	require.Len(t, seen.Entries, 1)
+
+	b.loss.struck = true
+	for _, s := range damaged {
+		b.kill(s)
+		require.True(t, s.disk.flipLastBlock(), "the scenario could not damage the last block of the log")
+	}
+	for _, s := range b.serversOf(1) {
+		b.heal(s)
+	}
+	pay()
+
+	require.False(t, read(&before).Lost, "for a reader before the discarded block")
+	resume := read(&seen)
+	require.True(t, resume.Lost)
+	resumed := read(&resume)
+	require.Len(t, resumed.Entries, 1)
+	require.NotEqual(t, seen.Entries[0].ID, resumed.Entries[0].ID)
 }

@@ -32,6 +32,7 @@ type refChart struct {
 	offsets        []string   // time zone offsets, indexed separately from entries
 	refundSettings []string   // entries that allow or forbid refunds, also indexed separately
 	payoutSettings []string   // entries that mark or unmark payout accounts, likewise
+	groups         []string   // entries that set or remove groups of customers' accounts, likewise
 }
 
 // offsetAt returns the UTC offset that the chart records for a time, or else the offset of the
@@ -66,6 +67,18 @@ func lastSetting(list []string, a shard.Account) ledger.ChartKind {
 		}
 	}
 	return 0
+}
+
+// groupTypes returns the type of each group of customers' accounts, by pattern.
+func (c *refChart) groupTypes() map[string]ledger.AccountType {
+	types := map[string]ledger.AccountType{}
+	for _, entry := range c.groups {
+		types[entry[13:]] = ledger.AccountType(entry[9])
+		if ledger.ChartKind(entry[0]) == ledger.ChartNoGroup {
+			delete(types, entry[13:])
+		}
+	}
+	return types
 }
 
 // typeOf returns the type of a company account other than @world and @fx.
@@ -133,6 +146,8 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 		list, level = &c.refundSettings, ledger.LevelControls
 	case ledger.ChartPayout, ledger.ChartNoPayout:
 		list, level = &c.payoutSettings, ledger.LevelBlocks
+	case ledger.ChartGroup, ledger.ChartNoGroup:
+		list, level = &c.groups, ledger.LevelConditions
 	}
 	setting := list == &c.refundSettings || list == &c.payoutSettings
 	switch {
@@ -151,6 +166,7 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 	case kind == ledger.ChartOpen && int(account-shard.World) == s.bankAccounts() && !slices.Contains(c.opened, text):
 		c.opened = append(c.opened, text)
 	case (kind == ledger.ChartType || setting) && !s.lacksBankAccount(account):
+	case list == &c.groups: // a client that has lost the race for the index decides again
 	case kind == ledger.ChartOffset && c.zone != "":
 	case kind == ledger.ChartZone && !c.zoneFixed:
 		c.zone, c.zoneFixed = text, true

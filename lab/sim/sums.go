@@ -125,6 +125,7 @@ func (k *checker) wholeTrial(t *shardTruth, v *view.View) string {
 	whole.query.From = firstDay + 1
 	whole.query.To = math.MaxUint16
 	whole.query.KnownNs = t.state.FinalBeforeNs() - 1
+	whole.query.ChartGroups = t.state.Groups()
 	whole.setZone(t.ref.chart.zone)
 	if err := whole.addShard(v); err != nil {
 		k.w.fail(CheckBooks, "the whole trial balance of %s: %v", t.id, err)

@@ -38,6 +38,9 @@ type trial struct {
 // trialPattern is the only pattern by which simulated clients group customers.
 const trialPattern = "owner-1:*"
 
+// groupPatterns are those that clients store in the chart. They overlap, and the narrowest is first.
+var groupPatterns = []string{"owner-2:*", "owner-*", "o*"}
+
 func (t *trial) setZone(zone string) {
 	t.zone, t.query.Calendar = zone, ledger.Calendar{{Seconds: zoneSeconds[zone]}}
 }
@@ -211,7 +214,7 @@ func (t *trial) modelled(sides []bookedSide) trialLines {
 		if day > t.query.To || s.commitNs > t.query.KnownNs {
 			continue
 		}
-		s.key.Group = t.groupOf(s.name)
+		s.key.Group, s.key.Asset = t.lineOf(s.name)
 		switch l := lines.of(s.key); {
 		case day < t.query.From && s.debit:
 			l.opening.Add(&l.opening, s.amount)
@@ -226,7 +229,22 @@ func (t *trial) modelled(sides []bookedSide) trialLines {
 	return lines
 }
 
-// groupOf returns the group under which the trial balance lists an account name. Without patterns,
+// lineOf returns the group under which the trial balance lists an account name, and its type.
+func (t *trial) lineOf(name string) (group string, asset bool) {
+	for _, pattern := range groupPatterns {
+		i := t.query.ChartGroups.Index(pattern)
+		if i < 0 || !strings.HasPrefix(name, strings.TrimSuffix(pattern, "*")) {
+			continue
+		}
+		if len(t.query.Patterns) > 0 {
+			pattern = t.groupOf(name)
+		}
+		return pattern, t.query.ChartGroups[i].Asset
+	}
+	return t.groupOf(name), false
+}
+
+// groupOf returns an account name's group if the chart's groups are ignored. Without patterns,
 // for example, "owner-2:eur" is in the group "*:eur".
 func (t *trial) groupOf(name string) string {
 	switch owner, rest, ok := strings.Cut(name, ":"); {

@@ -1,5 +1,5 @@
-// Package chart changes the bank's chart on all shards: it opens a company account, sets a type or
-// the time zone, and locks or reopens a period (docs/internals/protocol/books.md, "The chart"). The
+// Package chart changes the bank's chart on all shards: it opens a company account, sets a type, a
+// group or the time zone, and locks or reopens a period (docs/internals/protocol/books.md, "The chart"). The
 // chart is an append-only list of such changes. Every shard has a copy, and the first shard decides
 // the order.
 //
@@ -27,5 +27,6 @@
 //
 //   - Opening a company account, and closing a period: Next in update.go.
 //   - Recording the time zone's offsets at a close: recordOffsets in offsets.go.
-//   - Choosing the account types of a report: ForReport in types.go.
+//   - Setting or removing a group of customers' accounts: changeGroup in groups.go.
+//   - Choosing the types and groups of a report: ForReport in types.go.
 package chart

@@ -37,7 +37,7 @@ func (u *Update) account(chart *ledger.Chart) ledger.CompanyAccount {
 // it is refundable. An account whose opening is incomplete counts as new, because that opening may
 // have been interrupted before it set the account to not refundable.
 func (u *Update) LacksRefundable(chart *ledger.Chart) bool {
-	if u.Entry.Type != ledger.TypeLiability || u.Refundable != nil || u.added {
+	if u.Entry.Type != ledger.TypeLiability || u.Entry.Kind == ledger.ChartGroup || u.Refundable != nil || u.added {
 		return false
 	}
 	return !slices.ContainsFunc(chart.Accounts[:chart.Usable], func(a ledger.CompanyAccount) bool {

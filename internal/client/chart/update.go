@@ -28,6 +28,8 @@ var (
 	ErrPayoutLevel  = errors.New("a cluster's format level is too low for payout settings")
 	ErrAlwaysPayout = errors.New("the account is a payout account even without the setting")
 	ErrPayout       = errors.New("the account exists and is marked as a payout account")
+
+	ErrGroupLevel = errors.New("a cluster's format level is too low for groups")
 )
 
 // Copy is one shard's answer to query.Chart.
@@ -39,8 +41,8 @@ type Copy struct {
 
 // Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
 func Read(s shard.ID, answer serverapi.ChartCopy, configured []string) (Copy, error) {
-	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds, answer.Payouts))
-	if !ok || len(answer.TimesNs) != 8*len(c.Entries) || c.Actors.Decode(answer.Actors) != nil {
+	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds, answer.Payouts, answer.Groups))
+	if !ok || len(answer.TimesNs) != 8*len(c.Entries) || len(answer.GroupTimesNs) != 8*len(c.GroupEntries) || c.Actors.Decode(answer.Actors) != nil {
 		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)
 	}
 	return Copy{answer, s, c}, nil
@@ -48,6 +50,11 @@ func Read(s shard.ID, answer serverapi.ChartCopy, configured []string) (Copy, er
 
 // TimeNs returns when the shard wrote the entry with an index.
 func (c *Copy) TimeNs(index int) int64 { return int64(binary.LittleEndian.Uint64(c.TimesNs[8*index:])) }
+
+// GroupTimeNs is TimeNs for the ledger.GroupList.
+func (c *Copy) GroupTimeNs(index int) int64 {
+	return int64(binary.LittleEndian.Uint64(c.GroupTimesNs[8*index:]))
+}
 
 // Longest returns the first of the copies with the most entries. There must be one.
 func Longest(copies []Copy) Copy {
@@ -117,6 +124,9 @@ const copiedAtOnce = 512
 func (u *Update) Next(copies []Copy) (Step, error) {
 	if u.Entry.Kind == ledger.ChartOffset {
 		return u.recordOffsets(copies)
+	}
+	if u.Entry.Kind.List() == ledger.GroupList {
+		return u.changeGroup(copies)
 	}
 	if !accept(copies, ledger.MainList) {
 		return Step{}, ErrLevel

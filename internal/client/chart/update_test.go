@@ -55,6 +55,9 @@ func (b *bank) send(u *Update, step Step) {
 				s.Refunds = e.AppendTo(s.Refunds)
 			case list == ledger.PayoutList:
 				s.Payouts = e.AppendTo(s.Payouts)
+			case list == ledger.GroupList:
+				s.Groups = e.AppendTo(s.Groups)
+				s.GroupTimesNs = binary.LittleEndian.AppendUint64(s.GroupTimesNs, uint64(s.BookNs))
 			default:
 				s.Entries, s.TimesNs = e.AppendTo(s.Entries), binary.LittleEndian.AppendUint64(s.TimesNs, uint64(s.BookNs))
 			}

@@ -9,9 +9,9 @@ import (
 )
 
 // The chart is what all shards must agree on about the company's books: its accounts, their types,
-// the time zone and the period lock. It is the result of a list of ChartEntry values. The first shard
-// decides their order, and clients copy them to the other shards, so that each shard has a prefix of
-// the first one's list (docs/internals/protocol/books.md, "The chart").
+// the groups of customers' accounts, the time zone and the period lock. It is the result of a list of
+// ChartEntry values. The first shard decides their order, and clients copy them to the other shards, so
+// that each shard has a prefix of the first one's list (docs/internals/protocol/books.md, "The chart").
 
 // AccountType says where reports show a company account. The numbers are part of the log format.
 type AccountType uint8
@@ -59,6 +59,9 @@ const (
 
 	ChartPayout   ChartKind = 10 // Account is a payout account, whatever its type
 	ChartNoPayout ChartKind = 11 // undoes ChartPayout
+
+	ChartGroup   ChartKind = 12 // the customers' accounts that match the pattern Text are a group with a Type
+	ChartNoGroup ChartKind = 13 // undoes ChartGroup
 )
 
 // MaxChartEntries bounds the entries of each list of a chart.
@@ -141,6 +144,8 @@ type Chart struct {
 	Offsets        RecordedOffsets
 	RefundSettings []ChartEntry // the RefundList
 	PayoutSettings []ChartEntry // the PayoutList
+	GroupEntries   []ChartEntry // the GroupList
+	Groups         shard.ChartGroups
 	// Accounts are all of the company accounts, in the order of their numbers. The first Usable
 	// ones are known to exist on every shard.
 	Accounts []CompanyAccount
@@ -230,6 +235,8 @@ func (c *Chart) Refusal(e ChartEntry) Reason {
 		valid = e == ChartEntry{Kind: e.Kind}
 	case ChartNoRefund, ChartAllowRefund, ChartPayout, ChartNoPayout:
 		valid = c.Account(e.Account) != nil && e == ChartEntry{Kind: e.Kind, Account: e.Account}
+	case ChartGroup, ChartNoGroup:
+		return c.groupRefusal(e)
 	case ChartOffset:
 		if c.Zone != "" {
 			return c.Offsets.refusal(e)
@@ -275,6 +282,10 @@ func (c *Chart) Add(e ChartEntry) Reason {
 		c.Account(e.Account).NoRefund = e.Kind == ChartNoRefund
 	case ChartPayout, ChartNoPayout:
 		c.Account(e.Account).Payout = e.Kind == ChartPayout
+	case ChartGroup:
+		c.Groups = c.Groups.With(shard.ChartGroup{Pattern: e.Text, Asset: e.Type == TypeAsset})
+	case ChartNoGroup:
+		c.Groups = c.Groups.Without(e.Text)
 	}
 	return ReasonNone
 }

@@ -11,6 +11,7 @@ const (
 	OffsetList                  // Chart.Offsets
 	RefundList                  // Chart.RefundSettings
 	PayoutList                  // Chart.PayoutSettings
+	GroupList                   // Chart.GroupEntries
 	chartLists
 )
 
@@ -23,6 +24,8 @@ func (k ChartKind) List() ChartList {
 		return RefundList
 	case ChartPayout, ChartNoPayout:
 		return PayoutList
+	case ChartGroup, ChartNoGroup:
+		return GroupList
 	default:
 		return MainList
 	}
@@ -30,14 +33,14 @@ func (k ChartKind) List() ChartList {
 
 // Level returns the format level from which a shard accepts the list's entries.
 func (l ChartList) Level() uint32 {
-	return [chartLists]uint32{LevelNames, LevelCorrections, LevelControls, LevelBlocks}[l]
+	return [chartLists]uint32{LevelNames, LevelCorrections, LevelControls, LevelBlocks, LevelConditions}[l]
 }
 
 // List returns the entries of a list. The caller must not change them.
 func (c *Chart) List(l ChartList) []ChartEntry { return *c.list(l) }
 
 func (c *Chart) list(l ChartList) *[]ChartEntry {
-	return [chartLists]*[]ChartEntry{&c.Entries, &c.Offsets.Entries, &c.RefundSettings, &c.PayoutSettings}[l]
+	return [chartLists]*[]ChartEntry{&c.Entries, &c.Offsets.Entries, &c.RefundSettings, &c.PayoutSettings, &c.GroupEntries}[l]
 }
 
 // CompareLength orders two copies of a bank's chart by the first list whose lengths differ.

@@ -15,7 +15,7 @@ type chartRows struct {
 	rows      []uint64           // the entries' positions; a checkpoint has only these
 	actorRows []uint64           // the positions of their RowActor rows
 	encoded   [chartLists][]byte // for ReadChart
-	timesNs   []byte             // the times of the MainList's rows, in 8 bytes each
+	timesNs   [chartLists][]byte // of the rows of the MainList and the GroupList, in 8 bytes each
 }
 
 // Chart returns the shard's copy of the chart. The caller must not change or keep it.
@@ -29,7 +29,7 @@ func (s *State) Chart() *Chart {
 // EncodedChart returns the encoded MainList, and the time of each entry's row as 8 little-endian
 // bytes. The caller must not change them.
 func (s *State) EncodedChart() (entries, timesNs []byte) {
-	return s.chart.encoded[MainList], s.chart.timesNs
+	return s.chart.encoded[MainList], s.chart.timesNs[MainList]
 }
 
 // EncodedList returns the entries of a list. ReadChart takes the lists in their order. The caller
@@ -106,8 +106,8 @@ func (s *State) noteChart(e ChartEntry, row *Row) {
 		t.actorRows = append(t.actorRows, row.ActorLink.target(row.Position))
 	}
 	t.encoded[list] = e.AppendTo(t.encoded[list])
-	if list == MainList {
-		t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(row.TimeNs))
+	if list == MainList || list == GroupList {
+		t.timesNs[list] = binary.LittleEndian.AppendUint64(t.timesNs[list], uint64(row.TimeNs))
 	}
 }
 

@@ -19,6 +19,8 @@ type owed struct {
 	Balances map[client.Currency]string `json:"balances"` // net
 	// Gross is absent for a past time.
 	Gross map[client.Currency]client.CustomerBalances `json:"gross,omitzero"`
+	// Lends says that the chart has a group of assets, so the negative balances in Gross can be loans.
+	Lends bool `json:"lends,omitempty"`
 }
 
 // Owed responds with what the company owes its customers, now or at the time in the parameter at.
@@ -33,6 +35,11 @@ func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
 	out.Balances, err = c.Bank.Owed(r.Context(), at)
 	if err == nil && at.IsZero() {
 		out.Gross, err = c.Bank.Books().CustomerBalances(r.Context())
+	}
+	if err == nil && at.IsZero() {
+		var chart client.Chart
+		chart, err = c.Bank.Books().Chart(r.Context())
+		out.Lends = slices.ContainsFunc(chart.Groups, func(g client.AccountGroup) bool { return g.Type == client.Asset })
 	}
 	if err != nil {
 		unavailable(w, err)

@@ -169,6 +169,8 @@ var rights = map[string]right{
 	"GET /v1/books":                               read,
 	"POST /v1/books/accounts":                     accounts,
 	"PATCH /v1/books/accounts/{name}":             accounts,
+	"PUT /v1/books/groups/{pattern}":              accounts,
+	"DELETE /v1/books/groups/{pattern}":           accounts,
 	"PUT /v1/books/time-zone":                     accounts,
 	"POST /v1/books/close":                        accounts,
 	"POST /v1/books/reopen":                       operate,

@@ -12,7 +12,7 @@ import (
 var textFields = strings.Fields(`account accounts addr after behind cannot_tell cause changed closed_through
 	closing_through cluster code counterparty detail fee_accounts field first_account from hash hint history_damage
 	file_damage hold id index_damage kind label last_account log_damage message more_captures name next not_posted note outside_accounts payers
-	peer_host phase problems reason reason_account reference resume scrub_failure silent time_zone title to today
+	pattern peer_host phase problems reason reason_account reference resume scrub_failure silent time_zone title to today
 	version written_by Actor.by Actor.via TransferInTransit.posted ServerStatus.config_error
 	names_missing needs not_found conflict stored_date stored_reference unnamed uuid waits_for`)
 

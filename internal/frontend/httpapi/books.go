@@ -57,6 +57,22 @@ type companyChange struct {
 	Body companySettings
 }
 
+// GroupPath names a group of the chart.
+type GroupPath struct {
+	Pattern string `path:"pattern" maxLength:"64" example:"*:principal" doc:"A pattern for the names of customers' accounts, in which * stands for any characters."`
+}
+
+// groupSettings is the body of a request to store a group.
+type groupSettings struct {
+	_    struct{}           `additionalProperties:"false"`
+	Type client.AccountType `json:"type" doc:"Where reports show the group's accounts. Loans are assets."`
+}
+
+type groupSetting struct {
+	GroupPath
+	Body groupSettings
+}
+
 func (b books) chartRoutes(api huma.API) {
 	change := func(id, method, path, summary, description string) huma.Operation {
 		return huma.Operation{OperationID: id, Method: method, Path: path, Summary: summary,
@@ -66,7 +82,7 @@ func (b books) chartRoutes(api huma.API) {
 	problems := []string{codeConfigurations, codeOutcomeUnknown, string(client.ReasonOtherSettings), string(client.ReasonFull)}
 	route(api, huma.Operation{
 		OperationID: "getBooks", Method: http.MethodGet, Path: "/v1/books", Summary: "Get the chart of accounts",
-		Description: "Returns the company's accounts with their types, the bank's time zone, and the day through which the books are closed.",
+		Description: "Returns the company's accounts with their types, the groups of customers' accounts, the bank's time zone, and the day through which the books are closed.",
 	}, []string{codeConfigurations}, onBooks(b, getChart))
 	route(api, change("openCompanyAccount", http.MethodPost, "/v1/books/accounts", "Open a company account",
 		"A company account takes every currency and has no limit. If it exists with this type, it is returned; with another type, the response is 409."),
@@ -74,6 +90,12 @@ func (b books) chartRoutes(api huma.API) {
 	route(api, change("changeCompanyAccount", http.MethodPatch, "/v1/books/accounts/{name}", "Change a company account",
 		"Send at least one of type, refundable and payout. The type says where reports show the account. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward. No balance changes."),
 		append([]string{codeNoAccount}, problems...), onBooks(b, changeCompanyAccount))
+	route(api, change("setGroup", http.MethodPut, "/v1/books/groups/{pattern}", "Store a group of customers' accounts",
+		"Reports then show the accounts that match the pattern as one line with this type. An account that several patterns match is in the one with the most characters other than *. Closed periods keep the groups that they had at their close. No balance changes."),
+		problems, onBooks(b, setGroup))
+	route(api, change("removeGroup", http.MethodDelete, "/v1/books/groups/{pattern}", "Remove a group of customers' accounts",
+		"Closed periods keep the group. Removing a group that the chart does not have changes nothing."),
+		problems, onBooks(b, removeGroup))
 	route(api, change("setTimeZone", http.MethodPut, "/v1/books/time-zone", "Set the bank's time zone",
 		"A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set only once."),
 		problems, onBooks(b, setTimeZone))
@@ -106,6 +128,14 @@ func openCompanyAccount(ctx context.Context, b bank.Books, in *body[companyOpeni
 
 func changeCompanyAccount(ctx context.Context, b bank.Books, in *companyChange) (client.CompanyAccount, error) {
 	return b.ChangeAccount(context.WithoutCancel(ctx), in.Name, client.CompanySettings{Type: in.Body.Type, Refundable: in.Body.Refundable, Payout: in.Body.Payout})
+}
+
+func setGroup(ctx context.Context, b bank.Books, in *groupSetting) (client.Chart, error) {
+	return b.SetGroup(context.WithoutCancel(ctx), in.Pattern, in.Body.Type)
+}
+
+func removeGroup(ctx context.Context, b bank.Books, in *GroupPath) (client.Chart, error) {
+	return b.RemoveGroup(context.WithoutCancel(ctx), in.Pattern)
 }
 
 func setTimeZone(ctx context.Context, b bank.Books, in *body[zoneSetting]) (client.Chart, error) {

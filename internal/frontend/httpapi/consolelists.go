@@ -66,15 +66,17 @@ func (a *API) selectHolds(ctx context.Context, in *struct {
 	return page, nil
 }
 
-// selectGroupAccounts returns the accounts behind one line of a report, which has one currency.
+// selectGroupAccounts returns the accounts behind one line of a report, which has one currency and one type.
 func (a *API) selectGroupAccounts(ctx context.Context, in *struct {
 	GroupRequest
 	Currency string `query:"currency" maxLength:"4"`
 	InCredit bool   `query:"in_credit"`
+	Type     string `query:"account_type" maxLength:"9"`
 }) (*body[client.GroupPage], error) {
 	page, err := groupAccounts(ctx, a.payments.Books(callerOf(ctx)), &in.GroupRequest)
 	page.Lines = slices.DeleteFunc(page.Lines, func(l client.TrialLine) bool {
-		return string(l.Currency) != in.Currency || (in.InCredit && l.ClosingCredit == "0")
+		otherType := in.Type != "" && string(l.Type) != in.Type
+		return string(l.Currency) != in.Currency || otherType || (in.InCredit && l.ClosingCredit == "0")
 	})
 	return answerRead(page, err)
 }

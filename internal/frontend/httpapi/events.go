@@ -23,7 +23,7 @@ const (
 
 // EventFilter says which events are wanted.
 type EventFilter struct {
-	After string   `query:"after" maxLength:"2000" example:"now" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
+	After string   `query:"after" maxLength:"6000" example:"now" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
 	Types []string `query:"types" enum:"committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed,text_erased,hold_adjusted" minItems:"1" doc:"The types of events to return, separated by commas or in repeated parameters. The default is committed. All types share their positions."`
 
 	AllowUnnamed bool `query:"allow_unnamed" doc:"Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'."`
@@ -43,7 +43,7 @@ type eventsRequest struct {
 	EventFilter
 	Limit int    `query:"limit" minimum:"1" maximum:"1000" doc:"End the response after this many events. Without it, the stream never ends."`
 	Wait  int    `query:"wait" default:"30" minimum:"0" maximum:"30" doc:"Only for a JSON page: how many seconds to wait for the first event. With 0, an empty page is returned at once."`
-	Last  string `header:"Last-Event-ID" maxLength:"2000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
+	Last  string `header:"Last-Event-ID" maxLength:"6000" doc:"The position that an EventSource sends when it reconnects. It takes precedence over 'after'."`
 
 	contentType       string // "" if the caller accepts neither a stream nor a page
 	head, eventSource bool
@@ -145,8 +145,8 @@ func eventsProblem(page bank.Events, err error) *Problem {
 	case page.Resume == "":
 		return newProblem(codeOtherBank, "%v; omit 'after' to start from this bank's first event", err)
 	}
-	p := newProblem(codeOtherBank, "this bank was restored from a backup that is older than the event position, so some events before the position were lost; "+
-		"to continue from the backup, pass 'resume' as 'after'")
+	p := newProblem(codeOtherBank, "some events before the position were lost, because this bank was restored from an older backup or a log was damaged; "+
+		"to continue without missing an event, pass 'resume' as 'after'")
 	p.Resume = page.Resume
 	return p
 }

@@ -177,6 +177,9 @@ var fieldRules = map[string]fieldRule{
 	"ClosePeriodRequest.through":       {pattern: dayForm},
 	"ReopenPeriodRequest.from":         {pattern: dayForm},
 	"PeriodChange.action":              {values: periodActions},
+	"AccountGroup.type":                {values: groupTypes},
+	"GroupChange.type":                 {values: groupTypes},
+	"SetGroupRequest.type":             {values: groupTypes},
 	"TypeChange.previous":              {values: accountTypes},
 	"TypeChange.type":                  {values: accountTypes},
 

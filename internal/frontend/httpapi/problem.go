@@ -70,7 +70,7 @@ type Problem struct {
 	StoredReference string `json:"stored_reference,omitempty" doc:"With reference_differs, the reference with which the id has paid."`
 	StoredDate      string `json:"stored_date,omitempty" doc:"With reference_differs, the date with which the id has paid."`
 
-	Resume string `json:"resume,omitempty" doc:"With other_bank, if this bank was restored from the position's bank: the position from which to continue without missing an event."`
+	Resume string `json:"resume,omitempty" doc:"With other_bank, if this bank has lost events before the position, through a restore or damage: the position from which to continue without missing an event."`
 
 	allow    string // the Allow header of a 405
 	anyToken bool   // a 403 that the caller would get with any other token too

@@ -32,7 +32,7 @@ func (in *PeriodQuery) period() client.Period {
 // ReportRequest asks for a report that has the customers' accounts in groups.
 type ReportRequest struct {
 	PeriodQuery
-	Groups string `query:"groups" maxLength:"2080" example:"*:wallet,*:promo" doc:"Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are grouped by what follows their owner."`
+	Groups string `query:"groups" maxLength:"2080" example:"*:wallet,*:promo" doc:"Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are in the chart's groups, or else grouped by what follows their owner. Patterns never change an account's type."`
 }
 
 func (in *ReportRequest) query() client.ReportQuery {
@@ -59,12 +59,12 @@ func (in *SumsRequest) query() client.ReportQuery {
 
 type balanceSheetRequest struct {
 	SumsRequest
-	Gross bool `query:"gross" doc:"Show overdrawn customers' accounts as assets, instead of deducting them from the liabilities."`
+	Gross bool `query:"gross" doc:"Show overdrawn customers' accounts as assets, instead of deducting them from the liabilities, and overpaid accounts in a group of assets as liabilities."`
 }
 
 // GroupRequest chooses a page of a group's accounts.
 type GroupRequest struct {
-	Name string `query:"name" maxLength:"66" example:"*:wallet" doc:"The name of a group's line in the trial balance with the same groups. Without groups, a name with * that is no default group is its own pattern. It is required on the first page."`
+	Name string `query:"name" maxLength:"66" example:"*:wallet" doc:"The name of a group's line in the trial balance with the same groups. Without groups, any other name with * is its own pattern. It is required on the first page."`
 	ReportRequest
 	Overdrawn bool   `query:"overdrawn" doc:"Return only the accounts that are overdrawn at the end of the period."`
 	After     string `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's group and period."`

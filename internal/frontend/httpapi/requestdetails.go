@@ -202,6 +202,7 @@ func (b *companySettings) describe(d details) {
 	}
 }
 
+func (b *groupSettings) describe(d details)   { d.Text("type", word(string(b.Type))) }
 func (b *zoneSetting) describe(d details)     { d.Text("time_zone", word(b.TimeZone)) }
 func (b *periodClosing) describe(d details)   { d.Text("through", subject(b.Through)) }
 func (b *periodReopening) describe(d details) { d.Text("from", subject(b.From)) }
@@ -257,9 +258,9 @@ func (d details) metadata(changes bool) {
 	}
 }
 
-// subject returns a text if it can be an account's name or number, or a date. None of them is erasable.
+// subject returns a text if it can be an account's name or number, a pattern or a date. None is erasable.
 func subject(text string) string {
-	if !consistsOf(strings.TrimPrefix(text, "@"), ":-._") {
+	if !consistsOf(strings.TrimPrefix(text, "@"), ":-._*") {
 		return ""
 	}
 	return text

@@ -50,6 +50,8 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 		{"POST /v1/erasures", `{"accounts":["eve:eur","dora:eur"]}`, "[{subject:eve:eur},{subject:dora:eur}]"},
 		{"POST /v1/books/accounts", `{"name":"@vat","type":"liability"}`, "subject:@vat type:liability"},
 		{"PATCH /v1/books/accounts/@vat", `{"refundable":false,"payout":true}`, "subject:@vat refundable:false payout:true"},
+		{"PUT /v1/books/groups/*:loan", `{"type":"asset"}`, "subject:*:loan type:asset"},
+		{"DELETE /v1/books/groups/*:loan", "", "subject:*:loan"},
 		{"PUT /v1/books/time-zone", `{"time_zone":"Europe/Berlin"}`, "time_zone:Europe/Berlin"},
 		{"POST /v1/books/close", `{"through":"2020-01-31"}`, "through:2020-01-31"},
 		{"POST /v1/books/reopen", `{"from":"2020-01-01"}`, "from:2020-01-01"},

@@ -108,7 +108,7 @@ func (l *loggedRequest) describePath(r *http.Request) {
 	who, e := bank.Caller{Owner: l.entry.Owner}, &l.entry
 	text := r.PathValue("id")
 	if text == "" {
-		e.Subject = subject(r.PathValue("account") + r.PathValue("name"))
+		e.Subject = subject(r.PathValue("account") + r.PathValue("name") + r.PathValue("pattern"))
 		return
 	}
 	if r.URL.RawQuery != "" {

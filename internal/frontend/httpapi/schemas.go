@@ -71,6 +71,9 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[client.PeriodChange]():    {"PeriodChange", "A close through a day, or a reopening from one."},
 	reflect.TypeFor[companyOpening]():         {"OpenCompanyAccountRequest", "A company account to open."},
 	reflect.TypeFor[companySettings]():        {"ChangeCompanyAccountRequest", "The new settings of a company account. At least one is required."},
+	reflect.TypeFor[client.AccountGroup]():    {"AccountGroup", "A group of customers' accounts that the chart stores."},
+	reflect.TypeFor[client.GroupChange]():     {"GroupChange", "A change of the chart's groups."},
+	reflect.TypeFor[groupSettings]():          {"SetGroupRequest", "The type of a group of customers' accounts."},
 	reflect.TypeFor[zoneSetting]():            {"TimeZoneRequest", "The bank's time zone."},
 	reflect.TypeFor[periodClosing]():          {"ClosePeriodRequest", "A period to lock."},
 	reflect.TypeFor[periodReopening]():        {"ReopenPeriodRequest", "A period to unlock."},
@@ -145,7 +148,8 @@ var (
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
 	accountTypes   = &valueSet{name: "AccountType", doc: "Where reports show an account.", values: strings.Fields("asset liability equity revenue expense unclassified")}
 	chosenTypes    = &valueSet{name: "CompanyAccountType", doc: "A type that a company account can be given.", values: strings.Fields("asset liability equity revenue expense")}
-	lineKinds      = &valueSet{name: "ReportLineKind", doc: "What a line of a report stands for.", values: strings.Fields("company group customer in_transit earnings year_earnings subtotal overdrawn")}
+	lineKinds      = &valueSet{name: "ReportLineKind", doc: "What a line of a report stands for.", values: strings.Fields("company group customer in_transit earnings year_earnings subtotal overdrawn overpaid")}
+	groupTypes     = &valueSet{name: "GroupType", doc: "Where reports show a group of customers' accounts.", values: strings.Fields("asset liability")}
 	periodActions  = &valueSet{name: "PeriodAction", doc: "What was done to a period.", values: strings.Fields("closed reopened")}
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}
 	splitStages    = &valueSet{name: "SplitStage", doc: "How far a split is.", values: strings.Fields("planned copying handover cancelled")}

@@ -31,10 +31,10 @@ func newHledgerAccounts(company []client.CompanyAccount) hledgerAccounts {
 // repeats the type is left out. If the result is another account's, the name stays whole, with its @.
 func (h hledgerAccounts) name(account string, t client.AccountType) string {
 	own, isCompany := strings.CutPrefix(account, "@")
-	if !isCompany {
-		return "liabilities:customers:" + own
-	}
 	roots := rootsOf(t)
+	if !isCompany {
+		return h.customerName(own, roots[0])
+	}
 	name := roots[0] + ":" + own
 	if first, rest, nested := strings.Cut(own, ":"); nested && slices.Contains(roots, first) {
 		name = roots[0] + ":" + rest
@@ -44,6 +44,16 @@ func (h hledgerAccounts) name(account string, t client.AccountType) string {
 	}
 	if h.taken[name] != account || strings.HasPrefix(name+":", "liabilities:customers:") {
 		return roots[0] + ":" + account
+	}
+	return name
+}
+
+// customerName returns the name of a customer's account. A company account can have the usual one
+// among the assets, but no name of theirs has a space.
+func (h hledgerAccounts) customerName(account, root string) string {
+	name := root + ":customers:" + account
+	if root == "assets" && h.taken[name] != "" {
+		return root + ":customer accounts:" + account
 	}
 	return name
 }

@@ -78,7 +78,7 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 	}
 	page, err := d.feed(ctx, query)
 	if errors.Is(err, client.ErrOtherBank) && page.Resume != "" {
-		d.log.Warn("the bank was restored and has lost events that may have been delivered; resuming at the restore", "position", d.position, "resume", page.Resume)
+		d.log.Warn("the bank was restored or damaged, and has lost events that may have been delivered; resuming before them", "position", d.position, "resume", page.Resume)
 		return nil, d.advance(page.Resume)
 	}
 	d.noteCompleteness(err == nil && len(page.Silent) == 0)

@@ -228,7 +228,7 @@ var chartNames = map[ledger.ChartKind]string{
 	ledger.ChartOpen: "open_company_account", ledger.ChartType: "set_account_type", ledger.ChartZone: "set_time_zone",
 	ledger.ChartLock: "close_books", ledger.ChartReopen: "reopen_books", ledger.ChartConfirm: "confirm_chart",
 	ledger.ChartOffset: "record_zone_offset", ledger.ChartNoRefund: "set_not_refundable", ledger.ChartAllowRefund: "set_refundable",
-	ledger.ChartPayout: "set_payout", ledger.ChartNoPayout: "set_not_payout",
+	ledger.ChartPayout: "set_payout", ledger.ChartNoPayout: "set_not_payout", ledger.ChartGroup: "set_group", ledger.ChartNoGroup: "remove_group",
 }
 
 func changeName(c ledger.Change) string {

@@ -175,6 +175,8 @@ var chartChanges = map[ledger.ChartKind]string{
 	ledger.ChartAllowRefund: "setting an account to refundable",
 	ledger.ChartPayout:      "marking a payout account",
 	ledger.ChartNoPayout:    "unmarking a payout account",
+	ledger.ChartGroup:       "setting a group of accounts",
+	ledger.ChartNoGroup:     "removing a group of accounts",
 }
 
 // changeRight returns the right that a change needs. ok is false if no right allows it.

@@ -141,8 +141,8 @@ func rankingCost(r *Replica, a query.RankingArgs) cost {
 
 func chartCost(r *Replica, _ query.AtTime) cost {
 	entries, timesNs := r.state.EncodedChart()
-	others := 0
-	for _, list := range []ledger.ChartList{ledger.OffsetList, ledger.RefundList, ledger.PayoutList} {
+	others := len(r.state.GroupTimesNs())
+	for _, list := range []ledger.ChartList{ledger.OffsetList, ledger.RefundList, ledger.PayoutList, ledger.GroupList} {
 		others += len(r.state.EncodedList(list))
 	}
 	return readCost((len(entries) + len(timesNs) + others) / encodedBytesWork)

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 
@@ -21,6 +22,8 @@ func (v *View) Chart() *serverapi.ChartCopy {
 	c.Offsets = s.EncodedList(ledger.OffsetList)
 	c.Refunds = s.EncodedList(ledger.RefundList)
 	c.Payouts = s.EncodedList(ledger.PayoutList)
+	c.Groups = s.EncodedList(ledger.GroupList)
+	c.GroupTimesNs = s.GroupTimesNs()
 	c.Actors = s.Chart().Actors.Encode()
 	return c
 }
@@ -55,6 +58,10 @@ func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 		e.Text = "marked as a payout account"
 	case ledger.ChartNoPayout:
 		e.Text = "unmarked as a payout account"
+	case ledger.ChartGroup:
+		e.Text = "group set to " + c.Type.String()
+	case ledger.ChartNoGroup:
+		e.Text = "group removed"
 	}
 }
 
@@ -69,7 +76,7 @@ func (v *View) ChartCopy(query.AtTime) (*serverapi.ChartCopy, error) { return v.
 func (v *View) report(text query.JSON[serverapi.ReportQuery]) (*serverapi.ReportQuery, error) {
 	q, err := text.Decode()
 	if err == nil {
-		err = q.Patterns.Check()
+		err = cmp.Or(q.Patterns.Check(), q.ChartGroups.Patterns().Check())
 	}
 	switch s := v.State; {
 	case err != nil:
@@ -107,6 +114,6 @@ func (v *View) Journal(m query.ReportArgs) (*Scan, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &journalScan{query: q, firstOwn: v.State.FirstOwnRow(), budget: v.budget(), stored: v.storedSums(nil)}
+	j := &journalScan{query: q, firstOwn: v.State.FirstOwnRow(), budget: v.budget(), stored: v.preparedSums()}
 	return scanOnly(j.page), nil
 }

@@ -16,8 +16,8 @@ type ZoneData func(zone string, recorded *ledger.RecordedOffsets, untilNs int64)
 
 // CacheWarmer fills a SumStore in the background, before reports need it. It visits each full block
 // of the history once, oldest first. Unless the block's sums are stored already, it adds them up as
-// a trial balance without patterns would. It does not return to a block that was damaged or could
-// not be stored, unless a split or a change of the calendar makes it start over.
+// a trial balance with the chart's present groups would. It does not return to a block that was damaged
+// or could not be stored, unless a split or a change of the calendar or the groups makes it start over.
 //
 // A cross-shard transfer counts at the row of its commit, so a block never waits for unfinished
 // transfers.
@@ -25,6 +25,7 @@ type ZoneData func(zone string, recorded *ledger.RecordedOffsets, untilNs int64)
 // A CacheWarmer belongs to the event loop and to one State. The zero value is ready to use.
 type CacheWarmer struct {
 	version shard.Version
+	chart   shard.ChartGroups
 	zone    zoneKey
 	done    summedRows
 	// disabled is set once a block has more groups of customer accounts than a report can show.
@@ -71,8 +72,8 @@ func (v *View) BlockRows() uint64 { return uint64(v.budget()) }
 // Next returns the next job, or nil if there is nothing to do. Done must have been called for the
 // previous job.
 func (s *CacheWarmer) Next(v *View, zones ZoneData) *SumJob {
-	if s.version != v.State.Version() {
-		*s = CacheWarmer{version: v.State.Version()}
+	if s.version != v.State.Version() || !slices.Equal(s.chart, v.State.Groups()) {
+		*s = CacheWarmer{version: v.State.Version(), chart: v.State.Groups()}
 	}
 	rows := v.State.RowCount()
 	if s.disabled || rows < v.BlockRows() {
@@ -89,7 +90,7 @@ func (s *CacheWarmer) Next(v *View, zones ZoneData) *SumJob {
 	}
 	return &SumJob{
 		next: *s, zones: zones, offsets: offsets, nowNs: v.State.TimeNs(),
-		rows: rows, names: v.State.Names(), stored: v.storedSums(nil),
+		rows: rows, names: v.State.Names(), stored: v.preparedSums(),
 	}
 }
 
@@ -134,7 +135,7 @@ func (j *SumJob) Run(a *ledger.Archive) {
 
 // read adds up a block, and stores its sums if reports can use them.
 func (j *SumJob) read(a *ledger.Archive, span *ledger.Span, rows ledger.RowRange) *daySums {
-	block := readTrialBlock(a, &groupFinder{names: j.names, cache: j.next.groups}, span, rows)
+	block := readTrialBlock(a, &groupFinder{names: j.names, chart: j.next.chart, cache: j.next.groups}, span, rows)
 	j.next.disabled = block.groups() > serverapi.MaxGroups
 	j.stored.save(a, block)
 	return block.daySums

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
 
@@ -110,4 +111,27 @@ func TestWarmerReadsNoRowsNewerThanItsNames(t *testing.T) {
 	j.Run(b.State.Archive())
 	b.warmer.Done(j)
 	require.Len(t, b.stored, blocks, "a newer block would count the new account as numbered")
+}
+
+func TestWarmerFollowsTheChartsGroups(t *testing.T) {
+	b := newSummedBank(t)
+	b.sumAll()
+	group := ledger.ChartEntry{Kind: ledger.ChartGroup, Text: "user-*", Type: ledger.TypeAsset}
+	b.apply(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{group.Change(0)}})
+	b.wantSummed("with a new group", b.blocks())
+
+	// A report with the present groups and an income statement read no block.
+	present, income, closed := b.firstDays(20), b.firstDays(20), b.firstDays(20)
+	present.ChartGroups = b.State.Groups()
+	income.Patterns = shard.Grouping{allNames}
+	require.Less(t, b.trial(present).rows, feeBankBlock+b.blocks())
+	require.Less(t, b.trial(income).rows, feeBankBlock+b.blocks())
+
+	// A period that was closed without the group gets sums of its own, which do not replace those.
+	require.Greater(t, b.trial(closed).rows, feeBankBlock*b.blocks())
+	require.Less(t, b.trial(closed).rows, feeBankBlock+b.blocks())
+	require.Less(t, b.trial(present).rows, feeBankBlock+b.blocks())
+
+	sums := b.preparedSums().load(b.State.Archive(), ledger.RowRange{To: feeBankBlock}, &present.Span)
+	require.Contains(t, sums.lines, serverapi.TrialKey{Group: "user-*", Asset: true})
 }

@@ -81,13 +81,14 @@ func (d *daySums) groups() (n int) {
 	return n
 }
 
-// mergeNamedGroups moves all named accounts into the group allNames. Several lines can then have
-// the same key, and trialSums adds them together.
+// mergeNamedGroups moves all named accounts into the group allNames, as liabilities. Several lines can
+// then have the same key, and trialSums adds them together.
 func (d *daySums) mergeNamedGroups() {
 	for i := range d.lines {
 		line := &d.lines[i]
 		if line.Group != "" && line.Group != shard.GroupNumbered {
 			line.Group = allNames
+			line.Asset = false
 		}
 	}
 }
@@ -133,7 +134,7 @@ func (d *dayAdder) payment(b *ledger.Booked) cellKey {
 // line returns the index of a line, which it adds if necessary.
 func (d *dayAdder) line(key serverapi.TrialKey) int32 {
 	for i := range min(len(d.sums.lines), fewLines) {
-		if l := &d.sums.lines[i]; l.Account == key.Account && l.Currency == key.Currency && l.Group == key.Group {
+		if l := &d.sums.lines[i]; l.Account == key.Account && l.Currency == key.Currency && l.Group == key.Group && l.Asset == key.Asset {
 			return int32(i)
 		}
 	}

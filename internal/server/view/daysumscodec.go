@@ -2,6 +2,7 @@ package view
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -40,7 +41,7 @@ func (d *daySums) appendTo(b []byte) []byte {
 		// Most lines have the currency of the previous one, and a similar account number.
 		b = binary.AppendUvarint(b, uint64(line.Account^previous.Account))
 		b = binary.AppendUvarint(b, uint64(line.Currency^previous.Currency))
-		b = appendText(b, line.Group)
+		b = appendText(b, markAsset(line.Group, line.Asset))
 		previous = line
 	}
 	b = le.AppendUint32(b, uint32(len(d.cells)))
@@ -67,6 +68,16 @@ func (c *dayCell) appendTo(b []byte) []byte {
 	return b
 }
 
+// assetMark precedes the name of a group of assets. No name or pattern contains it.
+const assetMark = "+"
+
+func markAsset(group string, asset bool) string {
+	if asset {
+		return assetMark + group
+	}
+	return group
+}
+
 func appendText(b []byte, text string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
 }
@@ -83,7 +94,7 @@ func decodeDaySums(raw []byte) (*daySums, error) {
 	for i := range d.lines {
 		line.Account ^= shard.Account(r.Uvarint())
 		line.Currency ^= shard.Currency(r.Uvarint())
-		line.Group = string(r.Bytes(r.Uvarint()))
+		line.Group, line.Asset = strings.CutPrefix(string(r.Bytes(r.Uvarint())), assetMark)
 		d.lines[i] = line
 	}
 	d.cells = make([]dayCell, r.Count(minCellBytes))

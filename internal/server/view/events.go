@@ -3,7 +3,6 @@ package view
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"raftbank/api"
 	"raftbank/internal/core/ledger"
@@ -21,18 +20,18 @@ const RowsPerEvent = 4
 func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, serverapi.BulkEvents)) }
 
 // EventRows returns the rows that a query for events covers: n rows, starting at first. ok is false
-// if the cursor is invalid or beyond the history. A shard created by a split skips the rows from
-// before the split, because its parent reports those.
+// if the cursor is invalid, or beyond the history without a term. A shard created by a split skips the
+// rows from before the split, because its parent reports those.
 func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok bool) {
 	count := s.RowCount()
 	if m.Cursor == "" {
 		return count, 0, true
 	}
-	first, err := strconv.ParseUint(m.Cursor, 10, 64)
-	if err != nil || first > count {
+	cursor, ok := serverapi.ParseEventCursor(m.Cursor)
+	if !ok || cursor.Row > count && cursor.Term == 0 {
 		return 0, 0, false
 	}
-	first = max(first, s.FirstOwnRow())
+	first = max(min(cursor.Row, count), s.FirstOwnRow())
 	rows := max(RowsPerEvent*eventLimit(m), MaxRows)
 	return first, int(min(count-first, uint64(rows))), true
 }

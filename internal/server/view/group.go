@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 )
 
@@ -13,7 +12,7 @@ import (
 // yield all names that are at or after first, in ascending order.
 func groupPage(namesFrom func(first string) iter.Seq[string], q *serverapi.ReportQuery, pause func()) *serverapi.GroupPage {
 	prefix := "" // of every name in the group
-	if slices.Contains(q.Patterns, q.Group) {
+	if slices.Contains(q.Patterns, q.Group) || len(q.Patterns) == 0 && q.ChartGroups.Index(q.Group) >= 0 {
 		prefix, _, _ = strings.Cut(q.Group, "*")
 	}
 	page := &serverapi.GroupPage{}
@@ -22,7 +21,7 @@ func groupPage(namesFrom func(first string) iter.Seq[string], q *serverapi.Repor
 		if len(page.Names) == q.Limit || !strings.HasPrefix(name, prefix) {
 			break
 		}
-		if name != q.AfterName && shard.GroupName(q.Patterns.Key(name)) == q.Group {
+		if name != q.AfterName && q.TrialKey(name, 0).Group == q.Group {
 			page.Names = append(page.Names, name)
 		}
 	}

@@ -17,27 +17,27 @@ const maxNumberGap = 4096
 //
 // The zero value is empty. A nil groupCache remembers nothing.
 type groupCache struct {
-	keys []string         // of the groups, by id - 1
-	ids  map[string]uint8 // the inverse of keys
+	keys []shard.GroupKey         // of the groups, by id - 1
+	ids  map[shard.GroupKey]uint8 // the inverse of keys
 	// bySeries has the id of each account's group, by series and position. 0 means unknown.
 	bySeries [][]uint8
 }
 
-// get returns the key of an account's group, or "" if it is unknown.
-func (c *groupCache) get(a shard.Account) string {
+// get returns the key of an account's group, which is zero if it is unknown.
+func (c *groupCache) get(a shard.Account) shard.GroupKey {
 	series, n := seriesPosition(a)
 	if c == nil || int(series) >= len(c.bySeries) || n >= uint64(len(c.bySeries[series])) {
-		return ""
+		return shard.GroupKey{}
 	}
 	id := c.bySeries[series][n]
 	if id == 0 {
-		return ""
+		return shard.GroupKey{}
 	}
 	return c.keys[id-1]
 }
 
 // put remembers the group of a named account, if there is room for it.
-func (c *groupCache) put(a shard.Account, key string) {
+func (c *groupCache) put(a shard.Account, key shard.GroupKey) {
 	if c == nil {
 		return
 	}
@@ -51,15 +51,15 @@ func (c *groupCache) put(a shard.Account, key string) {
 }
 
 // id returns the id of a group, or 0 if the group is new and all ids are taken.
-func (c *groupCache) id(key string) uint8 {
+func (c *groupCache) id(key shard.GroupKey) uint8 {
 	id, known := c.ids[key]
 	if known || len(c.keys) == math.MaxUint8 {
 		return id
 	}
 	if c.ids == nil {
-		c.ids = map[string]uint8{}
+		c.ids = map[shard.GroupKey]uint8{}
 	}
-	key = strings.Clone(key) // it may be part of a buffer with many names
+	key.Key = strings.Clone(key.Key) // it may be part of a buffer with many names
 	c.keys = append(c.keys, key)
 	c.ids[key] = uint8(len(c.keys))
 	return c.ids[key]

@@ -33,19 +33,19 @@ func TestWarmerRemembersGroups(t *testing.T) {
 	b := newSummedBank(t)
 	b.sumAll()
 	for _, account := range b.customers[:10] {
-		require.Equal(t, ":wallet", b.warmer.groups.get(account), "account %s", account)
+		require.Equal(t, ":wallet", b.warmer.groups.get(account).Key, "account %s", account)
 	}
 }
 
 func TestGroupCacheReservesNothingForSkippedNumbers(t *testing.T) {
 	var c groupCache
-	c.put(shard.InSeries(7, 2), ":eur")
-	c.put(shard.InSeries(7, 86_400_000), ":eur") // opened after a restore
+	c.put(shard.InSeries(7, 2), shard.GroupKey{Key: ":eur"})
+	c.put(shard.InSeries(7, 86_400_000), shard.GroupKey{Key: ":eur"}) // opened after a restore
 	require.Equal(t, 3, len(c.bySeries[7]), "bytes for the series")
 	for account, want := range map[shard.Account]string{
 		shard.InSeries(7, 2): ":eur", shard.InSeries(7, 1): "", shard.InSeries(7, 86_400_000): "",
 		shard.InSeries(8, 2): "", 2: "", shard.Fees: "",
 	} {
-		require.Equal(t, want, c.get(account), "account %s", account)
+		require.Equal(t, want, c.get(account).Key, "account %s", account)
 	}
 }

@@ -10,9 +10,10 @@ import (
 type groupFinder struct {
 	names    *ledger.Names
 	patterns shard.Grouping
-	cache    *groupCache // of these patterns; may be nil
+	chart    shard.ChartGroups
+	cache    *groupCache // of these patterns and groups; may be nil
 
-	groups []string // the result of find
+	groups []shard.GroupKey // the result of find
 	// These have one element for each side whose group is not cached.
 	places   []int // indexes in groups
 	accounts []shard.Account
@@ -21,9 +22,9 @@ type groupFinder struct {
 	loaded byte
 }
 
-// find returns the key of each side's group, or "" for a company account. The result is valid until
-// the next call.
-func (f *groupFinder) find(sides []ledger.Side) []string {
+// find returns the key of each side's group, which is zero for a company account. The result is valid
+// until the next call.
+func (f *groupFinder) find(sides []ledger.Side) []shard.GroupKey {
 	f.groups = f.groups[:0]
 	f.places = f.places[:0]
 	f.accounts = f.accounts[:0]
@@ -31,7 +32,7 @@ func (f *groupFinder) find(sides []ledger.Side) []string {
 		f.groups = append(f.groups, f.cache.get(sides[i].Account))
 	}
 	for i, group := range f.groups {
-		if group == "" && !sides[i].Account.OfBank() {
+		if group.Key == "" && !sides[i].Account.OfBank() {
 			f.places = append(f.places, i)
 			f.accounts = append(f.accounts, sides[i].Account)
 		}
@@ -39,7 +40,7 @@ func (f *groupFinder) find(sides []ledger.Side) []string {
 	f.found = f.names.Append(f.found[:0], f.accounts)
 	f.warm()
 	for i, name := range f.found {
-		group := f.patterns.Key(name)
+		group := f.chart.Key(f.patterns, name)
 		f.groups[f.places[i]] = group
 		if name != "" {
 			f.cache.put(f.accounts[i], group)

@@ -14,7 +14,7 @@ type journalScan struct {
 	// reports them.
 	firstOwn uint64
 	budget   int
-	stored   storedSums // of the default groups
+	stored   storedSums // those that the CacheWarmer prepares
 	lines    []serverapi.JournalLine
 }
 

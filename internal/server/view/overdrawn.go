@@ -4,7 +4,6 @@ import (
 	"math/big"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
 )
@@ -62,7 +61,7 @@ func (s *overdrawnScan) page(a *ledger.Archive) (*serverapi.OverdrawnPage, error
 		case debt == nil:
 			page.Busy = p.Number
 		case debt.Sign() > 0:
-			key := serverapi.TrialKey{Group: shard.GroupName(s.query.Patterns.Key(p.Name)), Currency: p.Currency}
+			key := s.query.TrialKey(p.Name, p.Currency)
 			if sums[key] == nil {
 				sums[key] = new(big.Int)
 				page.Sums = append(page.Sums, serverapi.OverdrawnSum{TrialKey: key, Amount: sums[key]})

@@ -2,6 +2,7 @@ package view
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"strings"
 
@@ -23,24 +24,48 @@ const maxStoredBlocks = 256
 const allNames = "*"
 
 // SumStore keeps the encoded sums of the history's blocks across restarts. Scans call it
-// concurrently, outside the event loop. patterns is empty for the default groups.
+// concurrently, outside the event loop. series is empty for the sums that the CacheWarmer prepares.
 type SumStore interface {
 	// Get returns nil, or the undamaged argument of an earlier Put on this server. The caller
 	// checks that it is the right one.
-	Get(patterns string, row uint64) []byte
+	Get(series string, row uint64) []byte
 	// Put may drop the sums, at once or later.
-	Put(patterns string, row uint64, sums []byte)
+	Put(series string, row uint64, sums []byte)
 }
 
 // storedSums loads and saves the sums of whole blocks, for one grouping of the accounts.
 type storedSums struct {
-	store     SumStore // may be nil
-	patterns  string
+	store    SumStore // may be nil
+	grouping string   // see groupingText
+	// prepared is the grouping that the CacheWarmer uses: the chart's present groups, without patterns.
+	prepared  string
 	blockRows uint64
 }
 
-func (v *View) storedSums(patterns shard.Grouping) storedSums {
-	return storedSums{store: v.SumStore, patterns: strings.Join(patterns, " "), blockRows: v.BlockRows()}
+func (v *View) storedSums(patterns shard.Grouping, chart shard.ChartGroups) storedSums {
+	return storedSums{
+		store: v.SumStore, grouping: groupingText(patterns, chart), prepared: groupingText(nil, v.State.Groups()), blockRows: v.BlockRows(),
+	}
+}
+
+// preparedSums returns the sums that the CacheWarmer stores.
+func (v *View) preparedSums() storedSums { return v.storedSums(nil, v.State.Groups()) }
+
+// groupingText identifies a grouping, as in "shop-* ana:*;+*:principal;*:wallet".
+func groupingText(patterns shard.Grouping, chart shard.ChartGroups) string {
+	parts := []string{strings.Join(patterns, " ")}
+	for _, g := range chart {
+		parts = append(parts, markAsset(g.Pattern, g.Asset))
+	}
+	return strings.Join(parts, ";")
+}
+
+// series returns the name under which the store has the sums.
+func (s storedSums) series() string {
+	if s.grouping == s.prepared {
+		return ""
+	}
+	return cmp.Or(s.grouping, ";") // for a period that was closed before the chart had groups
 }
 
 // keeps reports whether the sums of some rows belong in the store. The rows must lie in one block.
@@ -50,26 +75,26 @@ func (s storedSums) keeps(rows ledger.RowRange) bool {
 
 // load returns the sums of some rows, or nil unless they give the same result for the span as
 // reading those rows does. If the pattern allNames has no sums of its own, load derives them from
-// those of the default groups, which the CacheWarmer prepares.
+// those that the CacheWarmer prepares.
 func (s storedSums) load(a *ledger.Archive, rows ledger.RowRange, span *ledger.Span) *daySums {
 	sums := s.loadOwn(a, rows, span)
-	if sums != nil || s.patterns != allNames {
+	if sums != nil || s.grouping != allNames {
 		return sums
 	}
-	defaults := storedSums{store: s.store, blockRows: s.blockRows}
-	sums = defaults.loadOwn(a, rows, span)
+	s.grouping = s.prepared
+	sums = s.loadOwn(a, rows, span)
 	if sums != nil {
 		sums.mergeNamedGroups()
 	}
 	return sums
 }
 
-// loadOwn is like load, but uses only the sums that were stored for s.patterns.
+// loadOwn is like load, but uses only the sums that were stored for s.grouping.
 func (s storedSums) loadOwn(a *ledger.Archive, rows ledger.RowRange, span *ledger.Span) *daySums {
 	if !s.keeps(rows) {
 		return nil
 	}
-	raw := s.store.Get(s.patterns, rows.From)
+	raw := s.store.Get(s.series(), rows.From)
 	if raw == nil {
 		return nil
 	}
@@ -92,7 +117,7 @@ func (s storedSums) cost(sums *daySums) int { return int(s.blockRows/maxStoredBl
 // save stores the sums of a whole block, unless they have more groups than a report can show.
 func (s storedSums) save(a *ledger.Archive, block *trialBlock) {
 	if s.keeps(block.rows) && block.groups() <= serverapi.MaxGroups {
-		s.store.Put(s.patterns, block.rows.From, block.appendTo(s.binding(a, block.rows)))
+		s.store.Put(s.series(), block.rows.From, block.appendTo(s.binding(a, block.rows)))
 	}
 }
 
@@ -105,7 +130,7 @@ func (s storedSums) binding(a *ledger.Archive, rows ledger.RowRange) []byte {
 	b = binary.AppendUvarint(b, uint64(a.Table().Version()))
 	b = binary.AppendUvarint(b, rows.From)
 	b = binary.AppendUvarint(b, rows.To)
-	b = appendText(b, s.patterns)
+	b = appendText(b, s.grouping)
 	// The last row has its entry's index, term and time, and two Raft logs that share an entry share
 	// all earlier ones. The row's record is left out, because it can have text that must be erasable.
 	return append(b, a.Raw(nil, rows.To-1, 1)[ledger.RecordSize:]...)

@@ -37,7 +37,7 @@ func TestStoredSumsAreBoundToTheirBlock(t *testing.T) {
 	loadFirst := func(raw []byte) *daySums {
 		require.NotEmpty(t, raw)
 		b.stored.Put("", 0, raw)
-		return b.storedSums(nil).load(b.State.Archive(), ledger.RowRange{To: feeBankBlock}, &q.Span)
+		return b.preparedSums().load(b.State.Archive(), ledger.RowRange{To: feeBankBlock}, &q.Span)
 	}
 
 	own := b.stored.Get("", 0)

@@ -20,9 +20,9 @@ func (v *View) TrialBalance(m query.ReportArgs) (*Scan, error) {
 	}
 	t := &trialScan{
 		query:  q,
-		groups: &groupFinder{names: v.State.Names(), patterns: q.Patterns},
+		groups: &groupFinder{names: v.State.Names(), patterns: q.Patterns, chart: q.ChartGroups},
 		budget: v.budget(),
-		stored: v.storedSums(q.Patterns),
+		stored: v.storedSums(q.Patterns, q.ChartGroups),
 	}
 	return scanOnly(func(a *ledger.Archive) (*serverapi.TrialPage, error) { return t.trialPage(a), nil }), nil
 }

@@ -65,8 +65,8 @@ func (r *sideAdder) flush() {
 		if side.Amount.IsZero() { // founding accounts without money
 			continue
 		}
-		key := serverapi.TrialKey{Currency: side.Currency, Group: group}
-		if group == "" {
+		key := serverapi.TrialKey{Currency: side.Currency, Group: group.Key, Asset: group.Asset}
+		if group.Key == "" {
 			key.Account = side.Account
 		}
 		cell := r.cells[i]

@@ -111,7 +111,7 @@ var table = map[string]Row{
 	"hold_not_placed":        {RecordedNo, AppliedUnknown, RetrySame, 409, "The hold has not been placed yet"},
 	"other_settings":         {RecordedNo, AppliedNo, RetryNo, 409, "The existing settings or their version are different"},
 	"not_empty":              {RecordedNo, AppliedNo, RetryNo, 409, "The account is not empty"},
-	"other_bank":             {RecordedNo, AppliedNo, RetryNo, 410, "The event position belongs to another bank"},
+	"other_bank":             {RecordedNo, AppliedNo, RetryNo, 410, "The event position belongs to another bank, or follows lost events"},
 	"precondition_failed":    {RecordedNo, AppliedUnknown, RetryNo, 412, "The If-Match condition is not met"},
 	"request_too_large":      {RecordedNo, AppliedNo, RetryNo, 413, "The request is too large"},
 	"unsupported_media_type": {RecordedNo, AppliedNo, RetryNo, 415, "Unsupported content type"},

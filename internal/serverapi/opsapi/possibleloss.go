@@ -8,7 +8,7 @@ import (
 // PossibleLossAdvice follows the statement that payments may be lost since some time.
 const PossibleLossAdvice = "Every server that had them may have discarded the last block of its log, which is harmless if a power failure " +
 	"tore that block, but not if the disk damaged it. Senders: send all payments since that time again with the same ids. " +
-	"Readers of events and webhooks may skip new payments: restart them from a position that they had before that time, and discard duplicates. " +
+	"Readers of events that have seen a lost payment are told where to resume, unless an upgrade is unfinished. " +
 	"Then run: raftbank audit"
 
 // LossWarnings has a warning for each cluster that may have lost acknowledged payments. Health

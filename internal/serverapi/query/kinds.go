@@ -83,7 +83,7 @@ type (
 	}
 	EventsArgs struct {
 		Types    []string                `wire:"14"` // default: serverapi.EventCommitted
-		Cursor   string                  `wire:"4"`  // the first row; empty: the end of the history
+		Cursor   string                  `wire:"4"`  // a serverapi.EventCursor; empty: the end of the history
 		Limit    uint32                  `wire:"5"`
 		Encoding serverapi.EventEncoding `wire:"6,skippable"`
 	}

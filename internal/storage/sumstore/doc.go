@@ -6,13 +6,13 @@
 //
 // # Files
 //
-//	sums/default-ROW  the block of history that begins at ROW, added up by the default groups
-//	sums/HASH-ROW     the same for a reader's list of patterns, whose hash has 16 hex digits
+//	sums/default-ROW  the block of history that begins at ROW, added up by the chart's present groups
+//	sums/HASH-ROW     the same for a reader's patterns or a closed period's groups, whose hash has 16 hex digits
 //
 // A file has the encoded sums, followed by their CRC32C in 4 bytes, little endian. The checksum is
 // seeded with the data directory's identity.
 //
-// The default groups take one file for each block, and are never evicted. Any reader can choose
+// The chart's present groups take one file for each block, and are never evicted. Any reader can choose
 // new patterns, so all other files share a limit (budget.go).
 //
 // Start with Store in store.go.

@@ -32,7 +32,7 @@ func TestConsole(t *testing.T) {
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"payment list", testPaymentList}, {"mistyped name", testMistypedName},
-			{"keyboard", testKeyboard}, {"phone", testPhone}, {"report links", testReportLinks}, {"books", testBooks},
+			{"keyboard", testKeyboard}, {"phone", testPhone}, {"report links", testReportLinks}, {"books", testBooks}, {"groups", testGroups},
 			{"label", testLabel}, {"nine places", testNinePlaces}, {"inspection", testInspection}, {"consensus", testConsensusWithoutDemo},
 			{"true words", testTrueWords}, {"typed amounts", testTypedAmounts}, {"finding", testFinding},
 			{"downloads", testDownloads}, {"going back", testGoingBack},

@@ -94,6 +94,8 @@ func (o *office) useEveryRoute() {
 		{"DELETE /v1/holds/unsent?from=mia:eur"},
 		{"POST /v1/books/accounts", `{"name":"@vat","type":"revenue"}`},
 		{"PATCH /v1/books/accounts/@vat", `{"type":"liability","refundable":false}`},
+		{"PUT /v1/books/groups/*:loan", `{"type":"asset"}`},
+		{"DELETE /v1/books/groups/*:loan"},
 		{"PUT /v1/books/time-zone", `{"time_zone":"Asia/Tokyo"}`},
 		{"POST /v1/books/close", `{"through":"2020-01-31"}`},
 		{"POST /v1/books/reopen", `{"from":"2020-01-01"}`},

@@ -31,7 +31,7 @@ func TestBooksSurviveASplit(t *testing.T) {
 	}
 	// A position in the events has a part for each cluster.
 	read := func(line string) string {
-		return regexp.MustCompile(`,[0-9a-f]{32}(\.\d+)+`).ReplaceAllString(b.want(0, line).Out, "")
+		return regexp.MustCompile(`,[0-9a-f]{32}(\.[0-9a-z-]+)+`).ReplaceAllString(b.want(0, line).Out, "")
 	}
 	var before []string
 	for _, line := range reads {

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 	"raftbank/internal/storage/datadir"
 )
@@ -152,4 +154,34 @@ func (b *agedBank) writesToReusedSegment(server int) bool {
 		}
 	}
 	return false
+}
+
+func TestReaderOfALostPaymentIsSentBack(t *testing.T) {
+	t.Parallel()
+	b := newAgedBankOf(t, 1)
+	b.pay(2)
+	read := func(after string) client.Events {
+		page, err := b.Client.Events(t.Context(), after)
+		require.NoError(t, err)
+		return page
+	}
+	before := read("").Next
+	b.pay(1)
+	seen := read(before).Next
+
+	// The only server loses the third payment, and a fourth takes its row.
+	b.must(b.Kill(1))
+	b.damageLastPayment(1)
+	b.must(b.Start(1))
+	b.serving(1)
+	require.False(t, b.hasLastPayment())
+	b.pay(1)
+
+	page, err := b.Client.Events(t.Context(), seen)
+	require.ErrorIs(t, err, client.ErrOtherBank)
+	require.Equal(t, before, page.Resume)
+	b.want(3, "events --after "+seen, "were lost", "--after "+before)
+	resumed := read(before).Events
+	require.Len(t, resumed, 1)
+	require.Equal(t, agedPayment(3).ID, resumed[0].Transfer.ID)
 }

@@ -164,7 +164,7 @@ func TestWebhooksAcrossARestore(t *testing.T) {
 	if len(in.processed) != len(owners)*len(ids) || len(in.eventIDs) < len(owners)*(len(ids)+n) {
 		t.Error("want each payment once per owner, and a second event id for each one that was resent")
 	}
-	if log := sender.Log(); strings.Count(log, "resuming at the restore") != len(owners) {
+	if log := sender.Log(); strings.Count(log, "resuming before them") != len(owners) {
 		t.Errorf("want one line about the restore per endpoint:\n%s", log)
 	}
 }

@@ -42,6 +42,6 @@ ssh root@a.example systemctl enable --now raftbank-webhook
 func (s *site) checkWebhooksResumed(string) {
 	s.t.Helper()
 	s.awaitWebhooks("2")
-	s.machines["a.example"].want("journalctl -u raftbank-webhook", "resuming at the restore")
+	s.machines["a.example"].want("journalctl -u raftbank-webhook", "resuming before them")
 	s.want(`echo "early=$(grep -c '"id":"early"' /root/received) keys=$(grep -o '"id":"late","key":"[^"]*"' /root/received | sort -u | wc -l)."`, "early=1 keys=1.")
 }

@@ -25,7 +25,7 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 	b := booksCommands{a}
 	var cmd *cobra.Command
 	cmd = a.NewCommand("books", "Show the company's accounts and reports, and close periods",
-		"Without a subcommand, it lists the company's accounts with their types, the bank's time zone, and the closed "+
+		"Without a subcommand, it lists the company's accounts with their types, the groups of customers' accounts, the bank's time zone, and the closed "+
 			"period. To add an account, run: raftbank account open \"@vat\" --type liability --refundable true\n\n"+
 			"A payment counts in the books on its effective date, or else on the day of its commit in the bank's time zone.",
 		func(ctx context.Context, args []string) error {
@@ -44,6 +44,12 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 			func(ctx context.Context, args []string) error {
 				return b.change(ctx, bank.Books.SetTimeZone, args[0], "the time zone")
 			}),
+		b.setGroupCommand(),
+		a.NewCommand("remove-group PATTERN", "Remove a group of customers' accounts from the chart",
+			"Closed periods keep the group. It needs the right accounts, and every cluster.",
+			func(ctx context.Context, args []string) error {
+				return b.changeGroup(ctx, "the chart has no group "+args[0], func(k bank.Books) (client.Chart, error) { return k.RemoveGroup(ctx, args[0]) })
+			}),
 		b.closeCommand(),
 		a.NewCommand("reopen DATE", "Unlock a day and all later ones",
 			"Payments can then be dated DATE or later again. It needs the right operate, and \"raftbank books\" lists every "+
@@ -54,6 +60,37 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 	)
 	cmd.AddCommand(b.reportCommands()...)
 	return cmd
+}
+
+func (b booksCommands) setGroupCommand() *cobra.Command {
+	var t string
+	cmd := b.app.NewCommand("set-group PATTERN", "Store a group of customers' accounts in the chart",
+		"In PATTERN, * is any text. Reports then show the accounts whose names match as one line, and they and the journal use "+
+			"the group's type. An account that several patterns match is in the one with the most characters other than *.\n\n"+
+			"No balance changes, and closed periods keep the groups that they had at their close. It needs the right accounts, "+
+			"and every cluster. If it is interrupted, run it again.",
+		func(ctx context.Context, args []string) error {
+			if t == "" {
+				return exit.Usagef("set-group: missing --type asset or --type liability")
+			}
+			return b.changeGroup(ctx, args[0]+" already has the type "+t, func(k bank.Books) (client.Chart, error) {
+				return k.SetGroup(ctx, args[0], client.AccountType(t))
+			})
+		})
+	cmd.Example = "  raftbank books set-group \"*:principal\" --type asset"
+	cmd.Flags().StringVar(&t, "type", "", "the accounts' `TYPE`: asset, as for loans, or liability")
+	return cmd
+}
+
+// changeGroup calls do to change a group, and then prints all groups. If nothing changes, it prints why.
+func (b booksCommands) changeGroup(ctx context.Context, why string, do func(bank.Books) (client.Chart, error)) error {
+	show := func(p bookstable.Printer, w io.Writer, c *client.Chart) {
+		p.Groups(w, c.Groups)
+		if c.Unchanged {
+			b.app.Notef("nothing changed: %s", why)
+		}
+	}
+	return b.chart(ctx, show, do)
 }
 
 func (b booksCommands) closeCommand() *cobra.Command {

@@ -148,3 +148,18 @@ func TestEffectiveDatesAndOverdraw(t *testing.T) {
 		{"history 3 -o table", exit.OK, "2025-12-03 2 -10 -10 refund, overdraw"},
 	})
 }
+
+func TestGroupsOfTheChart(t *testing.T) {
+	clitest.RunSteps(t, clitest.BooksBank(t), []clitest.Step{
+		{"account open ana:loan-1:principal --currency EUR --credit-line 100", exit.OK, ""},
+		{"transfer ana:loan-1:principal ana:wallet 100", exit.OK, ""},
+		{"books set-group *:principal", exit.Usage, "missing --type"},
+		{"books set-group *:principal --type revenue", exit.Usage, "must be asset or liability"},
+		{"books set-group *:principal --type asset -o table", exit.OK, "pattern type *:principal asset"},
+		{"books set-group *:principal --type asset -o table", exit.OK, "nothing changed"},
+		{"books balance-sheet -o table", exit.OK, "*:principal 100.00 Total assets"},
+		{"books journal -o hledger", exit.OK, "assets:customers:ana:loan-1:principal 100.00 EUR liabilities:customers:ana:wallet -100.00 EUR"},
+		{"books remove-group *:principal -o json", exit.OK, `"group_changes":[`},
+		{"books -o table", exit.OK, "*:principal removed"},
+	})
+}

@@ -35,8 +35,9 @@ func (b booksCommands) reportCommands() []*cobra.Command {
 		"For each currency, it shows the opening balance, the debits, the credits and the closing balance of each company "+
 			"account and of each group of customers' accounts. A payment debits the account that pays, and credits the one "+
 			"that is paid, so each debit column adds up to its credit column.\n\n"+
-			"Customers' accounts are grouped by what follows their owner: ana:wallet is in *:wallet. With --group, an account "+
-			"is in the first pattern that matches, or else in \"other\". Accounts without a name are in \"numbered\".",
+			"Customers' accounts are in the groups of \"raftbank books set-group\", or else grouped by what follows their owner: "+
+			"ana:wallet is in *:wallet. With --group, an account is in the first pattern that matches, or else in \"other\", "+
+			"and keeps its type. Accounts without a name are in \"numbered\".",
 		b.trialBalance)
 	trial.Example = "  raftbank books trial-balance --month 2026-11\n  raftbank books trial-balance --group \"*:wallet\" --group \"shop-*\" -o csv"
 
@@ -47,7 +48,7 @@ func (b booksCommands) reportCommands() []*cobra.Command {
 
 	sheet := b.newReport("balance-sheet", "Show assets, liabilities and equity at the end of a day",
 		"It shows the closing balances of the trial balance by type, so only the period's last day matters. Customers' "+
-			"accounts are liabilities, net of the overdrawn ones unless --gross is given. Equity includes the retained earnings: all revenue minus all expenses so far.",
+			"accounts are liabilities, net of the overdrawn ones unless --gross is given. Those in a group of assets are assets. Equity includes the retained earnings: all revenue minus all expenses so far.",
 		b.balanceSheet)
 	sheet.Example = "  raftbank books balance-sheet --to 2026-12-31 -o xlsx > balance-sheet.xlsx"
 
@@ -61,7 +62,7 @@ func (b booksCommands) reportCommands() []*cobra.Command {
 	group := b.newReport("group NAME", "List the customers' accounts in a group of the trial balance",
 		"NAME is the name of a group's line, such as *:wallet. Give the same period and --group patterns as for the trial "+
 			"balance; the accounts then add up to that line.\n\n"+
-			"Without --group, a name with * that is no default group is its own pattern: shop-* lists the accounts whose names begin with shop-.", b.group)
+			"Without --group, any other name with * is its own pattern: shop-* lists the accounts whose names begin with shop-.", b.group)
 	group.Example = "  raftbank books group \"*:wallet\" --month 2026-11"
 	return []*cobra.Command{trial, income, sheet, journal, group}
 }
@@ -101,7 +102,7 @@ func (b booksCommands) newReport(use, short, more string, run reportFunc) (cmd *
 	}
 	switch cmd.Name() {
 	case "balance-sheet":
-		flags.BoolVar(&f.gross, "gross", false, "show overdrawn customers' accounts as assets, instead of deducting them from the liabilities")
+		flags.BoolVar(&f.gross, "gross", false, "show overdrawn customers' accounts as assets, and overpaid loans as liabilities, instead of netting them")
 	case "group":
 		flags.BoolVar(&f.overdrawn, "overdrawn", false, "list only the accounts that are overdrawn at the end of the period")
 	}

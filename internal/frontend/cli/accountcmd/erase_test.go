@@ -490,6 +490,7 @@ func (b *plantedBank) checkOtherRoutes(words []string) {
 		`PUT /v1/accounts/ANN {"currency":"EUR","credit_line":"1000"}`, "DELETE /v1/accounts/ANN/metadata", "DELETE /v1/accounts/ANN/text",
 		`POST /v1/erasures {"accounts":["ANN"]}`,
 		`POST /v1/books/accounts {"name":"@vat","type":"liability","refundable":true}`, `PATCH /v1/books/accounts/@vat {"type":"equity"}`,
+		`PUT /v1/books/groups/*:loan {"type":"asset"}`, "DELETE /v1/books/groups/*:loan",
 		`PUT /v1/books/time-zone {"time_zone":"UTC"}`, `POST /v1/books/close {"through":"2023-10-31"}`, `POST /v1/books/reopen {"from":"2023-10-01"}`,
 	} {
 		request := append(strings.SplitN(line, " ", 3), "")

@@ -117,13 +117,13 @@ func listEvents(ctx context.Context, a *app.App, q client.EventQuery, limit int)
 }
 
 // otherBank returns the user's error for client.ErrOtherBank. resume is the position from which the
-// feed can continue after a restore, or "" if there is none.
+// feed can continue after a loss, or "" if there is none.
 func otherBank(resume string) error {
 	if resume == "" {
 		return exit.Errorf(client.CodeRefused, "%v", client.ErrOtherBank).Hint("omit --after to start from this bank's first event")
 	}
-	return exit.Errorf(client.CodeRefused, "this bank was restored from a backup that is older than the event position, so some events before the position were lost").
-		Hint("to continue from the backup, use: --after %s", resume)
+	return exit.Errorf(client.CodeRefused, "some events before the position were lost, because this bank was restored from an older backup or a log was damaged").
+		Hint("to continue without missing an event, use: --after %s", resume)
 }
 
 func eventColumns(a *app.App) lists.Columns {

@@ -182,7 +182,7 @@ func TestFollowPrintsWhatEventsPrints(t *testing.T) {
 		require.Contains(b, f.out.String(), ",@rent,")
 
 		// The positions differ, because they include how far the other clusters were read.
-		position := regexp.MustCompile(`[0-9a-f]{32}(\.\d+){3}`)
+		position := regexp.MustCompile(`[0-9a-f]{32}(\.[0-9a-z-]+){3}`)
 		require.Equal(b, position.ReplaceAllString(b.run("events "+flags), ""), position.ReplaceAllString(f.out.String(), ""))
 	})
 }

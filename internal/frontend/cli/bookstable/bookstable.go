@@ -49,6 +49,10 @@ func (p Printer) Chart(w io.Writer, c *client.Chart) {
 		return
 	}
 	_, _ = fmt.Fprintln(w)
+	if len(c.Groups) > 0 {
+		p.Groups(w, c.Groups)
+		_, _ = fmt.Fprintln(w)
+	}
 	p.Periods(w, c)
 	for _, x := range c.Changes {
 		what := "closed through"
@@ -63,6 +67,25 @@ func (p Printer) Chart(w io.Writer, c *client.Chart) {
 	for _, x := range c.TypeChanges {
 		_, _ = fmt.Fprintf(w, "    %s  %s from %s to %s%s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), x.Name, x.Previous, x.Type, lists.ByActor(x.Actor))
 	}
+	if len(c.GroupChanges) > 0 {
+		_, _ = fmt.Fprintln(w, "  changes of groups")
+	}
+	for _, x := range c.GroupChanges {
+		what := "removed"
+		if x.Type != "" {
+			what = "set to " + string(x.Type)
+		}
+		_, _ = fmt.Fprintf(w, "    %s  %s %s%s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), x.Pattern, what, lists.ByActor(x.Actor))
+	}
+}
+
+// Groups prints the groups of customers' accounts.
+func (p Printer) Groups(w io.Writer, groups []client.AccountGroup) {
+	var rows [][]string
+	for _, g := range groups {
+		rows = append(rows, []string{g.Pattern, string(g.Type)})
+	}
+	p.Style.Print(w, "pattern type", "", rows)
 }
 
 // Periods prints the time zone and the period lock.
@@ -176,7 +199,7 @@ func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 
 // label returns the name of a report's row in the table format, which does not show the row's kind.
 func label(row lists.Row) string {
-	if kind := row["kind"]; kind == client.LineSubtotal || kind == client.LineOverdrawn {
+	if kind := row["kind"]; kind == client.LineSubtotal || kind == client.LineOverdrawn || kind == client.LineOverpaid {
 		return row["account"] + " (" + kind + ")"
 	}
 	return row["account"]

@@ -23,8 +23,7 @@ func NewAbandonCmd(a *app.App) *cobra.Command {
 			"If a power failure tore that block, nothing is lost. If the disk damaged it, its payments may be lost although they were acknowledged.\n\n"+
 			"The running servers elect a leader and remove the absent ones from their cluster. The bank keeps its key and tokens. "+
 			"Afterwards, send the last payments before the outage again with the same ids, and replace the abandoned servers.\n\n"+
-			"New events reuse the positions of lost ones. Stop the webhook service and other readers of events first, and restart them "+
-			"from a position of a minute before the outage, or from the beginning. Otherwise they may skip new payments.\n\n"+
+			"Readers of events that have seen a lost payment are told where to resume, unless an upgrade is unfinished.\n\n"+
 			"Exit code 3 means that a cluster is not waiting for exactly these servers, and that nothing was changed. "+
 			"Exit code 4 means that they were not removed within 30 seconds.",
 		func(ctx context.Context, args []string) error { return runAbandon(ctx, a, args) })
@@ -53,7 +52,6 @@ func runAbandon(ctx context.Context, a *app.App, args []string) error {
 		return exit.From(err)
 	}
 	a.Notef("the last payments before the outage may be lost: send them again with the same ids, and run: raftbank audit")
-	a.Notef("readers of events and webhooks may skip new payments: restart them from a position of a minute before the outage, or from the beginning")
 	if a.Format.IsJSON() {
 		return a.Print(&report.Abandoned{Servers: servers})
 	}

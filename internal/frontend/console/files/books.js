@@ -3,6 +3,7 @@
 // A report reads the bank's whole history. It is therefore read when the user asks, and never polled.
 
 import { get, prepare, send, withQuery } from "./api.js";
+import { groupsCard } from "./chartgroups.js";
 import { chartCard } from "./chartofaccounts.js";
 import { card, dot, el, fill, heading, update } from "./dom.js";
 import { date, moment } from "./format.js";
@@ -42,7 +43,7 @@ export async function booksPage(view, name) {
   };
   const showChart = () => {
     update(top, heading("Books", lockState(chart), lockButtons(() => chart)));
-    if (tab === "accounts") update(body, chartCard(chart));
+    if (tab === "accounts") update(body, chartCard(chart), groupsCard(chart));
     if (tab === "periods") update(body, lockCards(chart));
   };
   showMenu();
@@ -190,12 +191,12 @@ class Report {
  */
 async function groupPage(view) {
   const { query, signal } = view;
-  const [name, currency, groups] = ["name", "currency", "groups"].map((parameter) => query.get(parameter) ?? "");
+  const [name, currency, groups, type] = ["name", "currency", "groups", "account_type"].map((parameter) => query.get(parameter) ?? "");
   const period = { from: query.get("from"), to: query.get("to"), groups };
   const known_at = query.get("known_at");
   const overdrawn = query.get("overdrawn") === "true";
   const inCredit = query.get("overdrawn") === "false"; // the other line of a gross balance sheet
-  const selection = { name, currency, ...period, overdrawn, in_credit: inCredit };
+  const selection = { name, currency, ...period, overdrawn, in_credit: inCredit, account_type: type };
   const [sentence, state, table, downloads] = [el("span"), el("p", "soft lead"), el("div"), el("span")];
   /** @type {Head | undefined} */
   let head;
@@ -217,11 +218,13 @@ async function groupPage(view) {
       fill(downloads, head && downloadButtons(() => request, { hint: "Download all of these accounts.", zone: head.time_zone }));
     },
   });
-  const title = `${overdrawn ? "Overdrawn customers" : inCredit ? "Customers with a credit balance" : "Customers"} in ${name}`;
+  // In a group of assets, a debit balance is the normal one.
+  const kind = type === "asset" ? (inCredit ? "overpaid" : "group") : (overdrawn ? "overdrawn" : "group");
+  const title = `${kind === "overdrawn" ? "Overdrawn customers" : inCredit ? "Customers with a credit balance" : "Customers"} in ${name}`;
   const report = query.get("report") ?? (query.get("gross") ? "balance-sheet" : "trial-balance");
   const back = withQuery(`#/books/${report}`, { ...period, known_at, ...optionsIn(query) });
   showPage(view, `Group ${name}`, heading(title, sentence, el("a", { class: "button", href: back }, tabs.get(report))),
-    reportLineCard(view, { name, kind: overdrawn ? "overdrawn" : "group", currency }),
+    reportLineCard(view, { name, kind, currency, type: kind === "group" ? type : "" }),
     card(`Accounts in ${currency || "units"}`, downloads, state, list.note, table, list.more));
   await list.load();
 }

@@ -29,7 +29,7 @@ const settings = {
 /** @param {api.Chart} chart */
 export const chartCard = ({ accounts }) => card("Company accounts",
   may("accounts") && button("open-company-account", "Open an account", () => { openCompanyAccountDialog(); }, { class: "main" }),
-  el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
+  el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it."),
   el("table", {}, columns(["Account"], ["Type"], ["Refundable"], ["Payout"]), el("tbody", {}, accounts.map(({ name, type, refundable, payout }) => el("tr", {},
     el("td", {}, accountLink(name)), el("td", "whole", typeCell(name, type)),
     el("td", {}, settingCell(name, "refundable", refundable)), el("td", {}, settingCell(name, "payout", payout)))))));

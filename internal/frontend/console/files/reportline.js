@@ -8,7 +8,7 @@ import { covered } from "./periods.js";
 import { Figures, trialTable } from "./reports.js";
 import { PagedList } from "./view.js";
 
-/** @typedef {{name: string, kind: string, currency: string}} Wanted */
+/** @typedef {{name: string, kind: string, currency: string, type?: string}} Wanted its type chooses between two lines of one group. */
 
 const titles = new Map([["trial-balance", "the trial balance"], ["income-statement", "the income statement"], ["balance-sheet", "the balance sheet"], ["group", "its group"]]);
 
@@ -38,16 +38,18 @@ export function reportLineCard({ query, signal }, wanted) {
  * @param {AbortSignal} signal
  * @returns {Promise<import("./view.js").Page<HTMLElement>>}
  */
-async function readLine(address, { name, kind, currency }, after, signal) {
+async function readLine(address, { name, kind, currency, type }, after, signal) {
   const [report, from, to, known_at, groups, year_start] = ["report", "from", "to", "known_at", "groups", "year_start"].map((parameter) => address.get(parameter));
   const period = { from, to, known_at, groups };
   const query = { ...period, year_start };
   /** @param {{currency?: string}} item */
   const inCurrency = (item) => (item.currency ?? "") === currency;
-  /** @param {{name: string, kind: string}} line */
-  const isWanted = (line) => line.name === name && line.kind === kind;
+  /** @param {{name: string, kind: string, type?: string}} line */
+  const isWanted = (line) => line.name === name && line.kind === kind && (!type || line.type === type);
   /** @param {import("./reports.js").Head} head @param {api.TrialLine[]} lines */
   const table = (head, lines) => lines.filter(isWanted).map((line) => el("div", {}, el("p", "soft lead", covered(head)), trialTable(new Figures(head, null, currency), [line])));
+  /** @param {api.ReportSection} section @param {string} ofLines their type */
+  const typed = (section, ofLines) => ({ ...section, lines: section.lines.map((line) => ({ ...line, type: ofLines })) });
   /** @param {string} when @param {api.ReportSection[]} sections */
   const amount = (when, sections) => sections.flatMap((section) => section.lines).filter(isWanted).map((line) => headline(line.amount, currency, el("small", {}, when)));
 
@@ -65,5 +67,5 @@ async function readLine(address, { name, kind, currency }, after, signal) {
     return { items: amount(covered(income), income.currencies.filter(inCurrency).flatMap((c) => [c.revenue, c.expenses])) };
   }
   const sheet = await get("/v1/books/balance-sheet", { query: { ...query, gross: address.get("gross") === "true" }, signal });
-  return { items: amount(`At the end of ${date(sheet.to)}`, sheet.currencies.filter(inCurrency).flatMap((c) => [c.assets, c.liabilities, c.equity, c.unclassified])) };
+  return { items: amount(`At the end of ${date(sheet.to)}`, sheet.currencies.filter(inCurrency).flatMap((c) => [typed(c.assets, "asset"), typed(c.liabilities, "liability"), c.equity, c.unclassified])) };
 }

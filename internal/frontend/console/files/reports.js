@@ -23,7 +23,7 @@ export const statementAddress = ({ from, to, known_at }, account, currency) =>
   withQuery(url`#/accounts/${account}`, { by: "effective", from, to, known_at, currency: isBanks(account) ? currency || plainUnits : "" });
 
 /** What follows the name of a line, by its kind. */
-const remarks = new Map([["group", "customers"], ["overdrawn", "overdrawn customers"], ["subtotal", "subtotal"]]);
+const remarks = new Map([["group", "customers"], ["overdrawn", "overdrawn customers"], ["overpaid", "overpaid accounts"], ["subtotal", "subtotal"]]);
 
 /** @param {{kind: string}} line */
 const rowClass = ({ kind }) => (kind === "subtotal" ? kind : "");
@@ -52,8 +52,9 @@ export class Figures {
     const group = { name, currency: this.currency, from, to, known_at, ...this.options };
     /** @param {string | undefined} first @param {string} last */
     const income = (first, last) => withQuery("#/books/income-statement", { from: first, to: last, known_at });
-    if (kind === "group") return withQuery("#/books/group", { ...group, overdrawn: this.options.gross && "false" });
-    if (kind === "overdrawn") return withQuery("#/books/group", { ...group, overdrawn: "true" });
+    if (kind === "group") return withQuery("#/books/group", { ...group, account_type: type, overdrawn: this.options.gross && String(type === "asset") });
+    if (kind === "overdrawn") return withQuery("#/books/group", { ...group, account_type: "liability", overdrawn: "true" });
+    if (kind === "overpaid") return withQuery("#/books/group", { ...group, account_type: "asset", overdrawn: "false" });
     if (kind === "earnings") return income(undefined, year_from ? dayBefore(year_from) : to);
     if (kind === "year_earnings") return income(year_from, to);
     // These balances begin at zero in each financial year, unlike those of a statement.
@@ -125,9 +126,10 @@ const totalRow = (figures, label, amount) => el("tr", "total", el("td", {}, labe
  * @param {Figures} figures
  * @param {string} title
  * @param {api.ReportSection} section
+ * @param {string} [type] of its accounts, if it can have groups
  */
-const sectionRows = (figures, title, { lines, total }) => el("tbody", {}, sectionRow(title, 2),
-  lines.map((line) => el("tr", rowClass(line), el("td", {}, figures.name(line)), el("td", "n", figures.amount(line, line.amount)))),
+const sectionRows = (figures, title, { lines, total }, type) => el("tbody", {}, sectionRow(title, 2),
+  lines.map((line) => ({ ...line, type })).map((line) => el("tr", rowClass(line), el("td", {}, figures.name(line)), el("td", "n", figures.amount(line, line.amount)))),
   totalRow(figures, `Total ${title.toLowerCase()}`, total));
 
 /**
@@ -161,9 +163,9 @@ export const incomeStatement = (report, options) => byCurrency(report, options, 
 export const balanceSheet = (report, options) => byCurrency(report, options, (figures, c) => {
   const unclassified = c.unclassified.lines.length > 0;
   return el("div", "two half sheet",
-    el("table", "report", sectionRows(figures, "Assets", c.assets)),
+    el("table", "report", sectionRows(figures, "Assets", c.assets, "asset")),
     el("div", {},
-      el("table", "report", sectionRows(figures, "Liabilities", c.liabilities), sectionRows(figures, "Equity", c.equity),
+      el("table", "report", sectionRows(figures, "Liabilities", c.liabilities, "liability"), sectionRows(figures, "Equity", c.equity),
         unclassified && sectionRows(figures, "Unclassified", c.unclassified),
         el("tfoot", {}, totalRow(figures, unclassified ? "Liabilities, equity and unclassified" : "Liabilities and equity", c.claims))),
       el("p", "note soft", c.owed_gross && c.overdrawn

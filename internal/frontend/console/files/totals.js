@@ -275,7 +275,7 @@ class Owed {
     const list = currency ? `#/accounts?overdrawn=true&currency=${currency}` : sheet; // the sheet has the numbered accounts
     return el("div", "card", el("h2", {}, el("a", { href: sheet }, "Owed to customers")),
       this.#now && headline(owed, currency,
-        overdrawn !== "0" && el("small", {}, el("a", { href: list }, `${money(overdrawn, currency)} overdrawn`)),
+        overdrawn !== "0" && el("small", {}, el("a", { href: list }, `${money(overdrawn, currency)} ${this.#now.lends ? "lent or overdrawn" : "overdrawn"}`)),
         then && el("small", {}, `${money(then[currency] ?? "0", currency)} net yesterday`)),
       this.#isStale ? dot("warn", "Not up to date") : el("p", "soft", "The sum of their positive balances now."));
   }

@@ -43,7 +43,7 @@ declare namespace api {
   interface Second { committed: number; refused: number; between: number; p50_us: number }
   interface Movement { id: string; from: string; to: string; amount: string; currency?: string }
   interface Failed extends Omit<Movement, "id"> { id?: string; at: string; outcome: string; reason?: string; available?: string }
-  interface Owed { balances: Partial<Record<string, string>>; gross?: Partial<Record<string, { owed: string; overdrawn: string }>> }
+  interface Owed { balances: Partial<Record<string, string>>; gross?: Partial<Record<string, { owed: string; overdrawn: string }>>; lends?: boolean }
   interface Figure { name: "volume" | "fees" | "revenue" | "top_ups"; total: string; days: string[]; change?: string }
   interface Activity { currency: string; figures: Figure[]; to_company: Record<string, string>; from_company: Record<string, string> }
   interface Activities extends Omit<Totals, "totals" | "time_zone"> { days: string[]; currencies: Activity[] }

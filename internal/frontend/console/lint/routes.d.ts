@@ -32,7 +32,7 @@ declare namespace routes {
     };
     "/console/transfers": Extended<"/v1/transfers", { payee?: string }>;
     "/console/holds": Extended<"/v1/holds", { payee?: string }>;
-    "/console/group": Extended<"/v1/books/group", { currency?: string; in_credit?: boolean }>;
+    "/console/group": Extended<"/v1/books/group", { currency?: string; in_credit?: boolean; account_type?: string }>;
     "/console/zones": { get: Returns<Record<string, string | undefined>> };
     "/console/ranking": Public["/v1/accounts"];
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };

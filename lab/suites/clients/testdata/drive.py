@@ -31,7 +31,9 @@ from raftbank_client.api.books import (
     list_group_accounts,
     list_journal,
     open_company_account,
+    remove_group,
     reopen_period,
+    set_group,
     set_time_zone,
 )
 from raftbank_client.api.events import list_events
@@ -177,6 +179,9 @@ def books() -> None:
     account = expect(m.CompanyAccount, change_company_account.sync(sales, client=bank, body=change))
     assert account.type_ == m.AccountType.REVENUE and account in expect(m.Chart, get_books.sync(client=bank)).accounts
     assert expect(m.Chart, set_time_zone.sync(client=bank, body=m.TimeZoneRequest(time_zone="UTC"))).time_zone_fixed
+    group = m.SetGroupRequest(type_=m.GroupType.ASSET)
+    assert expect(m.Chart, set_group.sync("*:loan", client=bank, body=group)).groups
+    assert not expect(m.Chart, remove_group.sync("*:loan", client=bank)).groups
 
     lines = [
         m.BatchTransfer(id="py-old:1", parts=part("@world", BOB, 9000), effective_date=date),

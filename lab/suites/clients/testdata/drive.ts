@@ -134,6 +134,9 @@ async function books() {
   const account = await ok(bank.PATCH("/v1/books/accounts/{name}", { params: { path: { name: sales } }, body: { type: "revenue" } }));
   assert.deepEqual((await ok(bank.GET("/v1/books"))).accounts.at(-1), account);
   assert((await ok(bank.PUT("/v1/books/time-zone", { body: { time_zone: "UTC" } }))).time_zone_fixed);
+  const loans = { params: { path: { pattern: "*:loan" } } };
+  assert.equal((await ok(bank.PUT("/v1/books/groups/{pattern}", { ...loans, body: { type: "asset" } }))).groups?.length, 1);
+  assert.equal((await ok(bank.DELETE("/v1/books/groups/{pattern}", loans))).groups, undefined);
 
   const lines = [part("@world", bob, 9000), part(bob, sales, 7000)].map((parts, i) => ({ id: `ts-old:${String(i)}`, parts, effective_date: day }));
   const { results } = await ok(bank.POST("/v1/batches", { body: { transfers: lines, ordered: true } }));

@@ -64,7 +64,7 @@ groups:
         expr: min by (shard) (raftbank_server_possible_loss_since_timestamp_seconds > 0)
         labels: {severity: page}
         annotations:
-          summary: "Payments that {{ $labels.shard }} has acknowledged since {{ $value | humanizeTimestamp }} may be lost. Senders must send them again with the same ids, and readers of events must go back to that time. Run raftbank status for details."
+          summary: "Payments that {{ $labels.shard }} has acknowledged since {{ $value | humanizeTimestamp }} may be lost. Senders must send them again with the same ids. Run raftbank status for details."
 
       - alert: RaftbankReplicaBehind
         expr: raftbank_server_follower_behind_entries > 1000

@@ -811,8 +811,8 @@ class Methods(ABC):
     def get_books(self) -> t.Chart:
         """Get the chart of accounts (GET /v1/books).
 
-        Returns the company's accounts with their types, the bank's time zone, and the day through
-        which the books are closed.
+        Returns the company's accounts with their types, the groups of customers' accounts, the
+        bank's time zone, and the day through which the books are closed.
         """
         return cast(t.Chart, self._call("get_books", {}))
 
@@ -912,14 +912,15 @@ class Methods(ABC):
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             year_start: The month and day on which financial years begin. Revenue and expenses of
                 earlier years then count as retained earnings, and 'from' defaults to the start of
                 the year.
             subtotals: Add lines of the kind subtotal, such as @expense:*, for company accounts
                 whose names begin alike.
             gross: Show overdrawn customers' accounts as assets, instead of deducting them from the
-                liabilities.
+                liabilities, and overpaid accounts in a group of assets as liabilities.
         """
         return cast(
             t.BalanceSheet,
@@ -963,14 +964,15 @@ class Methods(ABC):
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             year_start: The month and day on which financial years begin. Revenue and expenses of
                 earlier years then count as retained earnings, and 'from' defaults to the start of
                 the year.
             subtotals: Add lines of the kind subtotal, such as @expense:*, for company accounts
                 whose names begin alike.
             gross: Show overdrawn customers' accounts as assets, instead of deducting them from the
-                liabilities.
+                liabilities, and overpaid accounts in a group of assets as liabilities.
         """
         return cast(
             Export,
@@ -1023,15 +1025,15 @@ class Methods(ABC):
 
         Args:
             name: The name of a group's line in the trial balance with the same groups. Without
-                groups, a name with * that is no default group is its own pattern. It is required on
-                the first page.
+                groups, any other name with * is its own pattern. It is required on the first page.
             from_: The first day, by effective date. The default is the beginning.
             to: The last day, which is included. The default is today, or the day of known_at.
             known_at: Leave out the payments that were committed after this time, so that the
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             overdrawn: Return only the accounts that are overdrawn at the end of the period.
             after: The 'next' value of the previous page. It keeps that page's group and period.
             limit: The maximum number of accounts per page.
@@ -1071,15 +1073,15 @@ class Methods(ABC):
 
         Args:
             name: The name of a group's line in the trial balance with the same groups. Without
-                groups, a name with * that is no default group is its own pattern. It is required on
-                the first page.
+                groups, any other name with * is its own pattern. It is required on the first page.
             from_: The first day, by effective date. The default is the beginning.
             to: The last day, which is included. The default is today, or the day of known_at.
             known_at: Leave out the payments that were committed after this time, so that the
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             overdrawn: Return only the accounts that are overdrawn at the end of the period.
             after: The 'next' value of the previous page. It keeps that page's group and period.
             limit: The maximum number of accounts per page.
@@ -1120,15 +1122,15 @@ class Methods(ABC):
             format: The type of the file.
             time_zone: The zone of the file's times.
             name: The name of a group's line in the trial balance with the same groups. Without
-                groups, a name with * that is no default group is its own pattern. It is required on
-                the first page.
+                groups, any other name with * is its own pattern. It is required on the first page.
             from_: The first day, by effective date. The default is the beginning.
             to: The last day, which is included. The default is today, or the day of known_at.
             known_at: Leave out the payments that were committed after this time, so that the
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             overdrawn: Return only the accounts that are overdrawn at the end of the period.
         """
         return cast(
@@ -1147,6 +1149,34 @@ class Methods(ABC):
                 },
             ),
         )
+
+    def remove_group(self, pattern: str) -> t.Chart:
+        """Remove a group of customers' accounts (DELETE /v1/books/groups/{pattern}).
+
+        Closed periods keep the group. Removing a group that the chart does not have changes
+        nothing. Every cluster must be available. After an error, repeat the request to complete the
+        change.
+
+        Args:
+            pattern: A pattern for the names of customers' accounts, in which * stands for any
+                characters.
+        """
+        return cast(t.Chart, self._call("remove_group", {"pattern": pattern}))
+
+    def set_group(self, pattern: str, *, type: t.GroupType) -> t.Chart:
+        """Store a group of customers' accounts (PUT /v1/books/groups/{pattern}).
+
+        Reports then show the accounts that match the pattern as one line with this type. An account
+        that several patterns match is in the one with the most characters other than *. Closed
+        periods keep the groups that they had at their close. No balance changes. Every cluster must
+        be available. After an error, repeat the request to complete the change.
+
+        Args:
+            pattern: A pattern for the names of customers' accounts, in which * stands for any
+                characters.
+            type: Where reports show the group's accounts. Loans are assets.
+        """
+        return cast(t.Chart, self._call("set_group", {"pattern": pattern, "type": type}))
 
     def get_income_statement(
         self,
@@ -1171,7 +1201,8 @@ class Methods(ABC):
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             year_start: The month and day on which financial years begin. Revenue and expenses of
                 earlier years then count as retained earnings, and 'from' defaults to the start of
                 the year.
@@ -1218,7 +1249,8 @@ class Methods(ABC):
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             year_start: The month and day on which financial years begin. Revenue and expenses of
                 earlier years then count as retained earnings, and 'from' defaults to the start of
                 the year.
@@ -1372,7 +1404,8 @@ class Methods(ABC):
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             year_start: The month and day on which financial years begin. Revenue and expenses of
                 earlier years then count as retained earnings, and 'from' defaults to the start of
                 the year.
@@ -1419,7 +1452,8 @@ class Methods(ABC):
                 amounts are as they stood then.
             groups: Patterns for the names of customers' accounts, separated by commas; * stands for
                 any characters. An account is in the first group that matches, or else in 'other'.
-                By default, accounts are grouped by what follows their owner.
+                By default, accounts are in the chart's groups, or else grouped by what follows
+                their owner. Patterns never change an account's type.
             year_start: The month and day on which financial years begin. Revenue and expenses of
                 earlier years then count as retained earnings, and 'from' defaults to the start of
                 the year.

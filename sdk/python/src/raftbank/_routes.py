@@ -66,6 +66,8 @@ ROUTES = {
         "",
         "GroupPage",
     ),
+    "remove_group": Route("DELETE", "/v1/books/groups/{pattern}", [], "", "Chart"),
+    "set_group": Route("PUT", "/v1/books/groups/{pattern}", [], "SetGroupRequest", "Chart"),
     "get_income_statement": Route(
         "GET",
         "/v1/books/income-statement",

@@ -10,6 +10,7 @@ AbortReason = Literal[
     "bad_parts",
     "bad_refund",
     "cancelled",
+    "condition_failed",
     "full",
     "hold_exceeded",
     "insufficient_funds",
@@ -59,6 +60,9 @@ EventType = Literal[
 ]
 """What an event reports."""
 
+GroupType = Literal["asset", "liability"]
+"""Where reports show a group of customers' accounts."""
+
 HoldEnd = Literal["captured", "released", "expired"]
 """Why a hold ended."""
 
@@ -88,6 +92,7 @@ ProblemCode = Literal[
     "bad_refund",
     "cancelled",
     "committed",
+    "condition_failed",
     "configurations_differ",
     "currency_not_found",
     "forbidden",
@@ -139,7 +144,7 @@ ProblemCode = Literal[
 """Identifies an error."""
 
 ReportLineKind = Literal[
-    "company", "group", "customer", "in_transit", "earnings", "year_earnings", "subtotal", "overdrawn"
+    "company", "group", "customer", "in_transit", "earnings", "year_earnings", "subtotal", "overdrawn", "overpaid"
 ]
 """What a line of a report stands for."""
 
@@ -176,6 +181,16 @@ class AccountErasure(TypedDict):
     # The number of their captures and refunds that do not name the account. None of them has
     # text now.
     related: int
+
+
+class AccountGroup(TypedDict):
+    """A group of customers' accounts that the chart stores."""
+
+    # For the accounts' names. * stands for any characters.
+    pattern: str
+    # Where reports show a group of customers' accounts. Known values (GroupType): asset,
+    # liability. Later versions may add values.
+    type: str
 
 
 class Actor(TypedDict):
@@ -453,8 +468,9 @@ class Posting(TypedDict):
     amount: int
     # The currency code, such as EUR.
     currency: NotRequired[str]
-    # Customers' accounts are liabilities. Known values (AccountType): asset, liability, equity,
-    # revenue, expense, unclassified. Later versions may add values.
+    # A customer's account is a liability, unless the chart has it in a group of assets. Known
+    # values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later
+    # versions may add values.
     type: str
 
 
@@ -488,8 +504,8 @@ class ReportLine(TypedDict):
     # debt, revenue that was earned, and a cost.
     amount: int
     # What a line of a report stands for. Known values (ReportLineKind): company, group,
-    # customer, in_transit, earnings, year_earnings, subtotal, overdrawn. Later versions may add
-    # values.
+    # customer, in_transit, earnings, year_earnings, subtotal, overdrawn, overpaid. Later
+    # versions may add values.
     kind: str
     # The name of the account or group.
     name: str
@@ -604,11 +620,11 @@ TransferStep = TypedDict(
         # The position of the row within its log entry.
         "position": int,
         # Why a transfer was aborted. Known values (AbortReason): account_closed, bad_amount,
-        # bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds,
-        # max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable,
-        # overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account,
-        # timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may
-        # add values.
+        # bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded,
+        # insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment,
+        # not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded,
+        # same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later
+        # versions may add values.
         "reason": NotRequired[str],
         # For a refund, the key of the payment. GET /v1/transfers/{id} accepts it.
         "refund_of": NotRequired[str],
@@ -642,8 +658,8 @@ class TrialBalanceLine(TypedDict):
     # The sum of the parts that the account paid in the period. Parts are not netted.
     debits: int
     # What a line of a report stands for. Known values (ReportLineKind): company, group,
-    # customer, in_transit, earnings, year_earnings, subtotal, overdrawn. Later versions may add
-    # values.
+    # customer, in_transit, earnings, year_earnings, subtotal, overdrawn, overpaid. Later
+    # versions may add values.
     kind: str
     # The name of the account or group.
     name: str
@@ -651,8 +667,9 @@ class TrialBalanceLine(TypedDict):
     opening_credit: int
     # The balance before the period, if the account had paid more than it had received.
     opening_debit: int
-    # Customers' accounts are liabilities. Known values (AccountType): asset, liability, equity,
-    # revenue, expense, unclassified. Later versions may add values.
+    # Customers' accounts are liabilities, unless the chart has them in a group of assets. Known
+    # values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later
+    # versions may add values.
     type: str
 
 
@@ -927,6 +944,13 @@ class OpenCompanyAccountRequest(TypedDict):
     type: CompanyAccountType
 
 
+class SetGroupRequest(TypedDict):
+    """The type of a group of customers' accounts."""
+
+    # Where reports show the group's accounts. Loans are assets.
+    type: GroupType
+
+
 class Problem(TypedDict):
     """An error (RFC 9457)."""
 
@@ -940,16 +964,16 @@ class Problem(TypedDict):
     available: NotRequired[int]
     # Identifies the error. Codes never change. Known values (ProblemCode): account_closed,
     # account_not_found, amount_ambiguous, audit_not_found, bad_amount, bad_currency, bad_parts,
-    # bad_refund, cancelled, committed, configurations_differ, currency_not_found, forbidden,
-    # full, headers_too_large, hold_ambiguous, hold_exceeded, hold_not_found, hold_not_placed,
-    # id_conflict, insufficient_funds, internal, invalid_request, max_balance,
-    # method_not_allowed, no_account, no_credits, no_debits, no_hold, no_payment, no_such_path,
-    # not_acceptable, not_empty, not_refundable, other_bank, other_settings, outcome_unknown,
-    # overflow, partial_exchange, payers_apart, payment_ambiguous, period_locked,
-    # precondition_failed, reference_differs, refund_exceeded, request_too_large,
-    # request_too_slow, same_account, timed_out, too_many_refunds, too_many_requests,
-    # too_many_shards, transfer_not_found, unauthorized, unavailable, unsupported_media_type,
-    # violation. Later versions may add values.
+    # bad_refund, cancelled, committed, condition_failed, configurations_differ,
+    # currency_not_found, forbidden, full, headers_too_large, hold_ambiguous, hold_exceeded,
+    # hold_not_found, hold_not_placed, id_conflict, insufficient_funds, internal,
+    # invalid_request, max_balance, method_not_allowed, no_account, no_credits, no_debits,
+    # no_hold, no_payment, no_such_path, not_acceptable, not_empty, not_refundable, other_bank,
+    # other_settings, outcome_unknown, overflow, partial_exchange, payers_apart,
+    # payment_ambiguous, period_locked, precondition_failed, reference_differs, refund_exceeded,
+    # request_too_large, request_too_slow, same_account, timed_out, too_many_refunds,
+    # too_many_requests, too_many_shards, transfer_not_found, unauthorized, unavailable,
+    # unsupported_media_type, violation. Later versions may add values.
     code: str
     # A description of this occurrence, for people. The wording can change.
     detail: NotRequired[str]
@@ -958,8 +982,8 @@ class Problem(TypedDict):
     # With refund_exceeded, what is left to refund: to the payer, or of the part that the detail
     # names if the request has amounts.
     refundable: NotRequired[int]
-    # With other_bank, if this bank was restored from the position's bank: the position from
-    # which to continue without missing an event.
+    # With other_bank, if this bank has lost events before the position, through a restore or
+    # damage: the position from which to continue without missing an event.
     resume: NotRequired[str]
     # What to do next. same_id: retry the same request. new_id: this id is used up, and the
     # refusal is final. Whether to try again under a new id is your decision, except that the
@@ -1083,6 +1107,22 @@ class CompanyAccount(TypedDict):
     # Where reports show an account. Known values (AccountType): asset, liability, equity,
     # revenue, expense, unclassified. Later versions may add values.
     type: str
+
+
+class GroupChange(TypedDict):
+    """A change of the chart's groups."""
+
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
+    # The group's pattern.
+    pattern: str
+    # By the bank's clock.
+    time: str
+    # Its type from then on. It is absent if the group was removed. Known values (GroupType):
+    # asset, liability. Later versions may add values.
+    type: NotRequired[str]
 
 
 class PeriodChange(TypedDict):
@@ -1485,11 +1525,11 @@ class StatementEntry(TypedDict):
     # The parts of the transfer, if it has more than one.
     parts: NotRequired[list[TransferPart]]
     # Why a transfer was aborted. Known values (AbortReason): account_closed, bad_amount,
-    # bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds,
-    # max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable,
-    # overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account,
-    # timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may
-    # add values.
+    # bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded,
+    # insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment,
+    # not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded,
+    # same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later
+    # versions may add values.
     reason: NotRequired[str]
     # Free text shown in statements, such as an order number.
     reference: NotRequired[str]
@@ -1651,6 +1691,10 @@ class Chart(TypedDict):
     # The last day of a close that is running or was interrupted. Repeat the close to complete
     # it.
     closing_through: NotRequired[str]
+    # Every change of the groups, oldest first.
+    group_changes: NotRequired[list[GroupChange]]
+    # The groups of customers' accounts. An account is in the first one that matches.
+    groups: NotRequired[list[AccountGroup]]
     # The zone in which a payment without an effective date gets its day.
     time_zone: str
     # True once a zone has been set or a period closed. The zone cannot change then.
@@ -1736,7 +1780,8 @@ class BalanceSheetCurrency(TypedDict):
     overdrawn: NotRequired[int]
     # With gross, the customers' positive balances.
     owed_gross: NotRequired[int]
-    # The net amount: the customers' positive balances minus the overdrawn ones.
+    # The net amount: the customers' positive balances minus the overdrawn ones. It has nothing
+    # that is shown in a group of assets.
     owed_to_customers: int
     # Accounts without a type. A credit balance is positive.
     unclassified: ReportSection
@@ -1938,11 +1983,11 @@ class Transfer(TypedDict):
     # In a batch response, the error of a transfer that is not reported as committed.
     problem: NotRequired[Problem]
     # Why the transfer was aborted. Known values (AbortReason): account_closed, bad_amount,
-    # bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds,
-    # max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable,
-    # overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account,
-    # timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may
-    # add values.
+    # bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded,
+    # insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment,
+    # not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded,
+    # same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later
+    # versions may add values.
     reason: NotRequired[str]
     # With refused_at: the account that the reason is about, such as the payer that lacked
     # funds. It is absent if there is none, or if the token's owner may not know it.
@@ -2210,11 +2255,11 @@ Hold = TypedDict(
         # When the hold was placed, by the bank's clock.
         "placed_at": NotRequired[str],
         # Why the hold was declined or cancelled. Known values (AbortReason): account_closed,
-        # bad_amount, bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded,
-        # insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment,
-        # not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded,
-        # same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later
-        # versions may add values.
+        # bad_amount, bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full,
+        # hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits,
+        # no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart,
+        # period_locked, refund_exceeded, same_account, timed_out, too_many_refunds,
+        # too_many_shards, id_conflict, declined. Later versions may add values.
         "reason": NotRequired[str],
         # Free text shown in statements, such as an order number.
         "reference": NotRequired[str],

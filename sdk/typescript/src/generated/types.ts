@@ -5,7 +5,7 @@ interface components {
          * @description Why a transfer was aborted.
          * @enum {string}
          */
-        AbortReason: "account_closed" | "bad_amount" | "bad_currency" | "bad_parts" | "bad_refund" | "cancelled" | "full" | "hold_exceeded" | "insufficient_funds" | "max_balance" | "no_account" | "no_credits" | "no_debits" | "no_hold" | "no_payment" | "not_refundable" | "overflow" | "partial_exchange" | "payers_apart" | "period_locked" | "refund_exceeded" | "same_account" | "timed_out" | "too_many_refunds" | "too_many_shards" | "id_conflict" | "declined";
+        AbortReason: "account_closed" | "bad_amount" | "bad_currency" | "bad_parts" | "bad_refund" | "cancelled" | "condition_failed" | "full" | "hold_exceeded" | "insufficient_funds" | "max_balance" | "no_account" | "no_credits" | "no_debits" | "no_hold" | "no_payment" | "not_refundable" | "overflow" | "partial_exchange" | "payers_apart" | "period_locked" | "refund_exceeded" | "same_account" | "timed_out" | "too_many_refunds" | "too_many_shards" | "id_conflict" | "declined";
         /** @description An account with its balances and settings. */
         Account: {
             /** @description The account number. */
@@ -116,6 +116,18 @@ interface components {
              * @description The number of their captures and refunds that do not name the account. None of them has text now.
              */
             related: number;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description A group of customers' accounts that the chart stores. */
+        AccountGroup: {
+            /**
+             * @description For the accounts' names. * stands for any characters.
+             * @example *:principal
+             */
+            pattern: string;
+            /** @description Where reports show a group of customers' accounts. Known values (GroupType): asset, liability. Later versions may add values. */
+            type: (GroupType | (string & {}));
         } & {
             [key: string]: unknown;
         };
@@ -326,7 +338,7 @@ interface components {
             overdrawn?: (bigint);
             /** @description With gross, the customers' positive balances. */
             owed_gross?: (bigint);
-            /** @description The net amount: the customers' positive balances minus the overdrawn ones. */
+            /** @description The net amount: the customers' positive balances minus the overdrawn ones. It has nothing that is shown in a group of assets. */
             owed_to_customers: (bigint);
             /** @description Accounts without a type. A credit balance is positive. */
             unclassified: components["schemas"]["ReportSection"];
@@ -541,6 +553,10 @@ interface components {
             closed_through?: string;
             /** @description The last day of a close that is running or was interrupted. Repeat the close to complete it. */
             closing_through?: string;
+            /** @description Every change of the groups, oldest first. */
+            group_changes?: components["schemas"]["GroupChange"][];
+            /** @description The groups of customers' accounts. An account is in the first one that matches. */
+            groups?: components["schemas"]["AccountGroup"][];
             /**
              * @description The zone in which a payment without an effective date gets its day.
              * @example Europe/Berlin
@@ -950,6 +966,22 @@ interface components {
         } & {
             [key: string]: unknown;
         };
+        /** @description A change of the chart's groups. */
+        GroupChange: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
+            /** @description The group's pattern. */
+            pattern: string;
+            /**
+             * Format: date-time
+             * @description By the bank's clock.
+             */
+            time: string;
+            /** @description Its type from then on. It is absent if the group was removed. Known values (GroupType): asset, liability. Later versions may add values. */
+            type?: (GroupType | (string & {}));
+        } & {
+            [key: string]: unknown;
+        };
         /** @description A page of the accounts in a group. */
         GroupPage: {
             /** @description True if the books are closed through the last day, and the report has all of its payments. */
@@ -972,6 +1004,11 @@ interface components {
         } & {
             [key: string]: unknown;
         };
+        /**
+         * @description Where reports show a group of customers' accounts.
+         * @enum {string}
+         */
+        GroupType: "asset" | "liability";
         /** @description Money that is set aside for a payee. */
         Hold: {
             /** @description Who placed the hold, or tried to, or cancelled its id. */
@@ -1021,7 +1058,7 @@ interface components {
              * @description When the hold was placed, by the bank's clock.
              */
             placed_at?: string;
-            /** @description Why the hold was declined or cancelled. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
+            /** @description Why the hold was declined or cancelled. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
             reason?: (AbortReason | (string & {}));
             /** @description Free text shown in statements, such as an order number. */
             reference?: string;
@@ -1457,7 +1494,7 @@ interface components {
             amount: (bigint);
             /** @description The currency code, such as EUR. */
             currency?: string;
-            /** @description Customers' accounts are liabilities. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
+            /** @description A customer's account is a liability, unless the chart has it in a group of assets. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
             type: (AccountType | (string & {}));
         } & {
             [key: string]: unknown;
@@ -1470,7 +1507,7 @@ interface components {
             applied: components["schemas"]["ProblemApplied"];
             /** @description With insufficient_funds, the amount that the account had available when the transfer was refused. */
             available?: (bigint);
-            /** @description Identifies the error. Codes never change. Known values (ProblemCode): account_closed, account_not_found, amount_ambiguous, audit_not_found, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, committed, configurations_differ, currency_not_found, forbidden, full, headers_too_large, hold_ambiguous, hold_exceeded, hold_not_found, hold_not_placed, id_conflict, insufficient_funds, internal, invalid_request, max_balance, method_not_allowed, no_account, no_credits, no_debits, no_hold, no_payment, no_such_path, not_acceptable, not_empty, not_refundable, other_bank, other_settings, outcome_unknown, overflow, partial_exchange, payers_apart, payment_ambiguous, period_locked, precondition_failed, reference_differs, refund_exceeded, request_too_large, request_too_slow, same_account, timed_out, too_many_refunds, too_many_requests, too_many_shards, transfer_not_found, unauthorized, unavailable, unsupported_media_type, violation. Later versions may add values. */
+            /** @description Identifies the error. Codes never change. Known values (ProblemCode): account_closed, account_not_found, amount_ambiguous, audit_not_found, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, committed, condition_failed, configurations_differ, currency_not_found, forbidden, full, headers_too_large, hold_ambiguous, hold_exceeded, hold_not_found, hold_not_placed, id_conflict, insufficient_funds, internal, invalid_request, max_balance, method_not_allowed, no_account, no_credits, no_debits, no_hold, no_payment, no_such_path, not_acceptable, not_empty, not_refundable, other_bank, other_settings, outcome_unknown, overflow, partial_exchange, payers_apart, payment_ambiguous, period_locked, precondition_failed, reference_differs, refund_exceeded, request_too_large, request_too_slow, same_account, timed_out, too_many_refunds, too_many_requests, too_many_shards, transfer_not_found, unauthorized, unavailable, unsupported_media_type, violation. Later versions may add values. */
             code: (ProblemCode | (string & {}));
             /** @description A description of this occurrence, for people. The wording can change. */
             detail?: string;
@@ -1478,7 +1515,7 @@ interface components {
             id?: string;
             /** @description With refund_exceeded, what is left to refund: to the payer, or of the part that the detail names if the request has amounts. */
             refundable?: (bigint);
-            /** @description With other_bank, if this bank was restored from the position's bank: the position from which to continue without missing an event. */
+            /** @description With other_bank, if this bank has lost events before the position, through a restore or damage: the position from which to continue without missing an event. */
             resume?: string;
             /** @description What to do next. same_id: retry the same request. new_id: this id is used up, and the refusal is final. Whether to try again under a new id is your decision, except that the code cancelled means that the payment was called off. no: the request will fail again until you fix the cause; keep its id. */
             retry: components["schemas"]["ProblemRetry"];
@@ -1505,7 +1542,7 @@ interface components {
          * @description Identifies an error.
          * @enum {string}
          */
-        ProblemCode: "account_closed" | "account_not_found" | "amount_ambiguous" | "audit_not_found" | "bad_amount" | "bad_currency" | "bad_parts" | "bad_refund" | "cancelled" | "committed" | "configurations_differ" | "currency_not_found" | "forbidden" | "full" | "headers_too_large" | "hold_ambiguous" | "hold_exceeded" | "hold_not_found" | "hold_not_placed" | "id_conflict" | "insufficient_funds" | "internal" | "invalid_request" | "max_balance" | "method_not_allowed" | "no_account" | "no_credits" | "no_debits" | "no_hold" | "no_payment" | "no_such_path" | "not_acceptable" | "not_empty" | "not_refundable" | "other_bank" | "other_settings" | "outcome_unknown" | "overflow" | "partial_exchange" | "payers_apart" | "payment_ambiguous" | "period_locked" | "precondition_failed" | "reference_differs" | "refund_exceeded" | "request_too_large" | "request_too_slow" | "same_account" | "timed_out" | "too_many_refunds" | "too_many_requests" | "too_many_shards" | "transfer_not_found" | "unauthorized" | "unavailable" | "unsupported_media_type" | "violation";
+        ProblemCode: "account_closed" | "account_not_found" | "amount_ambiguous" | "audit_not_found" | "bad_amount" | "bad_currency" | "bad_parts" | "bad_refund" | "cancelled" | "committed" | "condition_failed" | "configurations_differ" | "currency_not_found" | "forbidden" | "full" | "headers_too_large" | "hold_ambiguous" | "hold_exceeded" | "hold_not_found" | "hold_not_placed" | "id_conflict" | "insufficient_funds" | "internal" | "invalid_request" | "max_balance" | "method_not_allowed" | "no_account" | "no_credits" | "no_debits" | "no_hold" | "no_payment" | "no_such_path" | "not_acceptable" | "not_empty" | "not_refundable" | "other_bank" | "other_settings" | "outcome_unknown" | "overflow" | "partial_exchange" | "payers_apart" | "payment_ambiguous" | "period_locked" | "precondition_failed" | "reference_differs" | "refund_exceeded" | "request_too_large" | "request_too_slow" | "same_account" | "timed_out" | "too_many_refunds" | "too_many_requests" | "too_many_shards" | "transfer_not_found" | "unauthorized" | "unavailable" | "unsupported_media_type" | "violation";
         /**
          * @description What to do after an error.
          * @enum {string}
@@ -1598,7 +1635,7 @@ interface components {
         ReportLine: {
             /** @description In minor units. It is positive on the type's usual side: for an asset with money in it, a debt, revenue that was earned, and a cost. */
             amount: (bigint);
-            /** @description What a line of a report stands for. Known values (ReportLineKind): company, group, customer, in_transit, earnings, year_earnings, subtotal, overdrawn. Later versions may add values. */
+            /** @description What a line of a report stands for. Known values (ReportLineKind): company, group, customer, in_transit, earnings, year_earnings, subtotal, overdrawn, overpaid. Later versions may add values. */
             kind: (ReportLineKind | (string & {}));
             /** @description The name of the account or group. */
             name: string;
@@ -1609,7 +1646,7 @@ interface components {
          * @description What a line of a report stands for.
          * @enum {string}
          */
-        ReportLineKind: "company" | "group" | "customer" | "in_transit" | "earnings" | "year_earnings" | "subtotal" | "overdrawn";
+        ReportLineKind: "company" | "group" | "customer" | "in_transit" | "earnings" | "year_earnings" | "subtotal" | "overdrawn" | "overpaid";
         /** @description The lines of one type of account, and their total. */
         ReportSection: {
             /** @description The accounts and groups. */
@@ -1808,6 +1845,11 @@ interface components {
         } & {
             [key: string]: unknown;
         };
+        /** @description The type of a group of customers' accounts. */
+        SetGroupRequest: {
+            /** @description Where reports show the group's accounts. Loans are assets. */
+            type: components["schemas"]["GroupType"];
+        };
         /** @description The whole bank after a split. */
         SplitForecast: {
             /**
@@ -1892,7 +1934,7 @@ interface components {
             overdraw?: boolean;
             /** @description The parts of the transfer, if it has more than one. */
             parts?: components["schemas"]["TransferPart"][];
-            /** @description Why a transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
+            /** @description Why a transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
             reason?: (AbortReason | (string & {}));
             /** @description Free text shown in statements, such as an order number. */
             reference?: string;
@@ -2065,7 +2107,7 @@ interface components {
             parts?: components["schemas"]["TransferPart"][];
             /** @description In a batch response, the error of a transfer that is not reported as committed. */
             problem?: components["schemas"]["Problem"];
-            /** @description Why the transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
+            /** @description Why the transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
             reason?: (AbortReason | (string & {}));
             /** @description With refused_at: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it. */
             reason_account?: string;
@@ -2253,7 +2295,7 @@ interface components {
              * @description The position of the row within its log entry.
              */
             position: number;
-            /** @description Why a transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
+            /** @description Why a transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
             reason?: (AbortReason | (string & {}));
             /** @description For a refund, the key of the payment. GET /v1/transfers/{id} accepts it. */
             refund_of?: string;
@@ -2355,7 +2397,7 @@ interface components {
             currency?: string;
             /** @description The sum of the parts that the account paid in the period. Parts are not netted. */
             debits: (bigint);
-            /** @description What a line of a report stands for. Known values (ReportLineKind): company, group, customer, in_transit, earnings, year_earnings, subtotal, overdrawn. Later versions may add values. */
+            /** @description What a line of a report stands for. Known values (ReportLineKind): company, group, customer, in_transit, earnings, year_earnings, subtotal, overdrawn, overpaid. Later versions may add values. */
             kind: (ReportLineKind | (string & {}));
             /** @description The name of the account or group. */
             name: string;
@@ -2363,7 +2405,7 @@ interface components {
             opening_credit: (bigint);
             /** @description The balance before the period, if the account had paid more than it had received. */
             opening_debit: (bigint);
-            /** @description Customers' accounts are liabilities. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
+            /** @description Customers' accounts are liabilities, unless the chart has them in a group of assets. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
             type: (AccountType | (string & {}));
         } & {
             [key: string]: unknown;
@@ -2656,13 +2698,13 @@ interface components {
              * @description Leave out the payments that were committed after this time, so that the amounts are as they stood then.
              */
             known_at?: (string | Date);
-            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are grouped by what follows their owner. */
+            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are in the chart's groups, or else grouped by what follows their owner. Patterns never change an account's type. */
             groups?: string;
             /** @description The month and day on which financial years begin. Revenue and expenses of earlier years then count as retained earnings, and 'from' defaults to the start of the year. */
             year_start?: string;
             /** @description Add lines of the kind subtotal, such as @expense:*, for company accounts whose names begin alike. */
             subtotals?: boolean;
-            /** @description Show overdrawn customers' accounts as assets, instead of deducting them from the liabilities. */
+            /** @description Show overdrawn customers' accounts as assets, instead of deducting them from the liabilities, and overpaid accounts in a group of assets as liabilities. */
             gross?: boolean;
         };
         ClosePeriodParams: {
@@ -2673,7 +2715,7 @@ interface components {
             through: string;
         };
         ListGroupAccountsParams: {
-            /** @description The name of a group's line in the trial balance with the same groups. Without groups, a name with * that is no default group is its own pattern. It is required on the first page. */
+            /** @description The name of a group's line in the trial balance with the same groups. Without groups, any other name with * is its own pattern. It is required on the first page. */
             name?: string;
             /**
              * Format: date
@@ -2690,7 +2732,7 @@ interface components {
              * @description Leave out the payments that were committed after this time, so that the amounts are as they stood then.
              */
             known_at?: (string | Date);
-            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are grouped by what follows their owner. */
+            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are in the chart's groups, or else grouped by what follows their owner. Patterns never change an account's type. */
             groups?: string;
             /** @description Return only the accounts that are overdrawn at the end of the period. */
             overdrawn?: boolean;
@@ -2702,6 +2744,11 @@ interface components {
              * @default 100
              */
             limit?: number;
+        };
+        RemoveGroupParams: Record<string, never>;
+        SetGroupParams: {
+            /** @description Where reports show the group's accounts. Loans are assets. */
+            type: components["schemas"]["GroupType"];
         };
         GetIncomeStatementParams: {
             /**
@@ -2719,7 +2766,7 @@ interface components {
              * @description Leave out the payments that were committed after this time, so that the amounts are as they stood then.
              */
             known_at?: (string | Date);
-            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are grouped by what follows their owner. */
+            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are in the chart's groups, or else grouped by what follows their owner. Patterns never change an account's type. */
             groups?: string;
             /** @description The month and day on which financial years begin. Revenue and expenses of earlier years then count as retained earnings, and 'from' defaults to the start of the year. */
             year_start?: string;
@@ -2781,7 +2828,7 @@ interface components {
              * @description Leave out the payments that were committed after this time, so that the amounts are as they stood then.
              */
             known_at?: (string | Date);
-            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are grouped by what follows their owner. */
+            /** @description Patterns for the names of customers' accounts, separated by commas; * stands for any characters. An account is in the first group that matches, or else in 'other'. By default, accounts are in the chart's groups, or else grouped by what follows their owner. Patterns never change an account's type. */
             groups?: string;
             /** @description The month and day on which financial years begin. Revenue and expenses of earlier years then count as retained earnings, and 'from' defaults to the start of the year. */
             year_start?: string;
@@ -3161,6 +3208,7 @@ export type Account = components["schemas"]["Account"];
 export type AccountChange = components["schemas"]["AccountChange"];
 export type AccountChangePage = components["schemas"]["AccountChangePage"];
 export type AccountErasure = components["schemas"]["AccountErasure"];
+export type AccountGroup = components["schemas"]["AccountGroup"];
 export type AccountPage = components["schemas"]["AccountPage"];
 export type AccountState = components["schemas"]["AccountState"];
 export type AccountSummary = components["schemas"]["AccountSummary"];
@@ -3203,7 +3251,9 @@ export type EventPage = components["schemas"]["EventPage"];
 export type EventType = components["schemas"]["EventType"];
 export type EventWait = components["schemas"]["EventWait"];
 export type Forecast = components["schemas"]["Forecast"];
+export type GroupChange = components["schemas"]["GroupChange"];
 export type GroupPage = components["schemas"]["GroupPage"];
+export type GroupType = components["schemas"]["GroupType"];
 export type Hold = components["schemas"]["Hold"];
 export type HoldEnd = components["schemas"]["HoldEnd"];
 export type HoldExtensionRequest = components["schemas"]["HoldExtensionRequest"];
@@ -3244,6 +3294,7 @@ export type ReportSection = components["schemas"]["ReportSection"];
 export type RowRange = components["schemas"]["RowRange"];
 export type ServerRole = components["schemas"]["ServerRole"];
 export type ServerStatus = components["schemas"]["ServerStatus"];
+export type SetGroupRequest = components["schemas"]["SetGroupRequest"];
 export type SplitForecast = components["schemas"]["SplitForecast"];
 export type SplitStage = components["schemas"]["SplitStage"];
 export type SplitStatus = components["schemas"]["SplitStatus"];
@@ -3292,6 +3343,8 @@ export type ChangeCompanyAccountParams = components["schemas"]["ChangeCompanyAcc
 export type GetBalanceSheetParams = components["schemas"]["GetBalanceSheetParams"];
 export type ClosePeriodParams = components["schemas"]["ClosePeriodParams"];
 export type ListGroupAccountsParams = components["schemas"]["ListGroupAccountsParams"];
+export type RemoveGroupParams = components["schemas"]["RemoveGroupParams"];
+export type SetGroupParams = components["schemas"]["SetGroupParams"];
 export type GetIncomeStatementParams = components["schemas"]["GetIncomeStatementParams"];
 export type ListJournalParams = components["schemas"]["ListJournalParams"];
 export type ReopenPeriodParams = components["schemas"]["ReopenPeriodParams"];
