@@ -53,7 +53,7 @@ clients:
 screenshots:
 	$(GO) test -tags browser -count=1 -run TestPictures ./lab/suites/browser -pictures $(CURDIR)/docs/pictures
 
-# docs/recording.html: the five scenes of the page Consensus, from a running demo. It needs Chromium.
+# docs/recording.html: the six scenes of the page Consensus, from a running demo. It needs Chromium.
 recording:
 	$(GO) test -tags browser -count=1 -run TestRecord ./lab/suites/browser -recording $(CURDIR)/docs/recording.html
 

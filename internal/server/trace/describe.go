@@ -3,10 +3,12 @@ package trace
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/text/human"
@@ -40,6 +42,23 @@ func (e *Event) addOperations(records []ledger.Record, state *ledger.State) {
 		t.Repeated = !op.ChangesHold() && state.Knows(op.ID()) // a change has the id of its hold
 		e.addTransfer(t)
 		e.addAccounts(op, state)
+	}
+}
+
+// addVotes adds the transfers of a FINISH, with the votes on those that it describes.
+func (e *Event) addVotes(blocks []txn.Block) {
+	var ids []ledger.TransferID
+	votes := map[ledger.TransferID][]string{}
+	for _, block := range blocks {
+		for _, vote := range block.Votes {
+			if votes[vote.ID] == nil {
+				ids = append(ids, vote.ID)
+			}
+			votes[vote.ID] = append(votes[vote.ID], fmt.Sprint(block.Shard, " ", vote.Fact))
+		}
+	}
+	for _, id := range ids {
+		e.addTransfer(Transfer{ID: id.String(), Votes: strings.ToUpper(strings.Join(votes[id], ", "))})
 	}
 }
 
@@ -90,15 +109,7 @@ func describeRequest(e *Event, m wire.Message, state *ledger.State) bool {
 		e.addOperations(m.Records, state)
 	case *wire.FinishRequest:
 		e.Message = Finish
-		seen := map[ledger.TransferID]bool{}
-		for _, block := range m.Blocks {
-			for _, vote := range block.Votes {
-				if !seen[vote.ID] {
-					e.addTransfer(Transfer{ID: vote.ID.String()})
-				}
-				seen[vote.ID] = true
-			}
-		}
+		e.addVotes(m.Blocks)
 	case *wire.InquireRequest:
 		e.Message = Inquire
 		if m.Poison {

@@ -65,6 +65,8 @@ type Envelope struct {
 	Index uint64 `json:",omitzero"`
 	// IndexTerm is the term of that entry in the sender's log.
 	IndexTerm uint64 `json:",omitzero"`
+	// LeaderCommit is the commit index that an AppendEntries carries.
+	LeaderCommit uint64 `json:",omitzero"`
 	// Refusal is set in a negative reply. It is "rejected" in Raft, and otherwise a status.
 	Refusal string `json:",omitzero"`
 }
@@ -114,6 +116,8 @@ type Transfer struct {
 	// State is none, deferred, conflict, prepared, committed or aborted.
 	State  string `json:",omitzero"`
 	Reason string `json:",omitzero"`
+	// Votes has the signed votes that a FINISH carries, such as "C1 YES, C2 YES".
+	Votes string `json:",omitzero"`
 	// Row is the kind of history row that a Committed event has added, such as "prepare".
 	Row string `json:",omitzero"`
 	// Participants is the number of clusters that must vote. It is set with a yes vote.

@@ -185,7 +185,8 @@ func (r *Recorder) raftMessage(e Event, m *raftpb.Message) {
 	if !describeRaft(&e, m) {
 		return
 	}
-	if e.Message == AppendEntries && !e.Reply && e.Kind == Sent {
+	if e.Message == AppendEntries && !e.Reply {
+		e.LeaderCommit = m.GetCommit()
 		e.Entries = r.describeEntries(m.GetEntries())
 	}
 	r.add(e)

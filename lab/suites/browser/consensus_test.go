@@ -23,7 +23,7 @@ var laptops = []screen{{1366, 768, "dark"}, {1366, 768, "light"}}
 
 // testConsensus must run before the overview is opened.
 func testConsensus(p *page, b *bank) {
-	testFiveScenes(p, b)
+	testSixScenes(p, b)
 	testPlace(p, b)
 	testAbortScene(p, b)
 	testSavedRecording(p, b)
@@ -34,9 +34,9 @@ func testConsensus(p *page, b *bank) {
 	}
 }
 
-// testFiveScenes plays five scenes, and checks each against the history and the accounts that the
+// testSixScenes plays six scenes, and checks each against the history and the accounts that the
 // servers have stored.
-func testFiveScenes(p *page, b *bank) {
+func testSixScenes(p *page, b *bank) {
 	p.use(laptops[1])
 	p.shows("Send a transfer.", "Servers now", "A cluster without a majority does")
 	p.inspect("the invitation", laptops[1:])
@@ -44,6 +44,7 @@ func testFiveScenes(p *page, b *bank) {
 	testElectionAndCatchUpScenes(p, b)
 	testOverwriteScene(p, b)
 	testCrashScene(p, b)
+	testSplitVoteScene(p)
 }
 
 // testPlace checks that the page stays at the user's action and step.
@@ -128,6 +129,11 @@ func testTransferScene(p *page, b *bank) {
 	p.fitsLaptop()
 	p.until(`((box) => box.scrollHeight <= box.clientHeight && box.scrollWidth <= box.clientWidth)(document.querySelector(".sequence"))`)
 
+	// A click on a message shows its fields.
+	p.clickMessage("FINISH")
+	p.until(`/^FINISH id: \w+ votes: C[12] YES, C[12] YES$/.test(document.querySelector(".fields").textContent)`)
+	p.visit("#/consensus")
+
 	p.press("Next")
 	p.showsAccounts(before)
 	p.press("Play")
@@ -137,6 +143,7 @@ func testTransferScene(p *page, b *bank) {
 	prepare := b.row(p, leader, "1", "prepare")
 	p.stepTo(fmt.Sprintf("Server %d appends entry %d", leader, prepare.Index))
 	p.hasEntry(leader, prepare, "prepare, uncommitted")
+	p.shows(fmt.Sprintf("AppendEntries term: %d prevLogIndex: %d", prepare.Term, prepare.Index-1), fmt.Sprintf("entries: %d (prepare, term %d) leaderCommit:", prepare.Index, prepare.Term))
 	p.stepTo("The transfer is committed at this moment")
 	p.hasEntry(leader, prepare, "prepare, committed")
 	p.shows("1 on C1 reserved 10 2 0 8", "1001 on C2 pending 10 0 2 10")
@@ -220,6 +227,15 @@ func testCrashScene(p *page, b *bank) {
 	p.inspect("a crashed coordinator", laptops)
 }
 
+func testSplitVoteScene(p *page) {
+	p.press("Split vote in C3")
+	p.shows("and neither won", "3 of 3 servers have entry")
+	term := p.until(`/campaigned in term (\d+)/.exec(probe.text())?.[1]`)
+	p.tells("the leader, is cut off", "begins term "+term, "begins term "+term, "The vote is split", "no longer delayed", "becomes leader", "is reconnected")
+	p.stepTo("The vote is split")
+	p.inspect("a split vote", []screen{laptops[1], screens[1]})
+}
+
 // testConsensusWithoutDemo opens the page on a bank whose servers record nothing.
 func testConsensusWithoutDemo(p *page, _ *proxiedBank) {
 	p.follow("Servers")
@@ -256,6 +272,19 @@ func (p *page) stepTo(text string) {
 		}
 	}
 	p.t.Fatalf("the arrow key does not reach %q", text)
+}
+
+// clickMessage clicks with the mouse beside the first arrow with a label, and not on that label.
+func (p *page) clickMessage(label string) {
+	p.t.Helper()
+	var x, y float64
+	_, err := fmt.Sscan(p.until(`((step) => {
+		step?.scrollIntoView({ block: "center", inline: "center" });
+		const start = step?.querySelector("circle").getBoundingClientRect();
+		return start && (start.x + start.width / 2) + " " + (start.bottom + 1);
+	})([...document.querySelectorAll(".step")].find((step) => step.querySelector("text").textContent === %s))`, label), &x, &y)
+	must(p.t, err)
+	p.do("click "+label, chromedp.MouseClickXY(x, y))
 }
 
 // fitsLaptop waits until the diagram, the accounts and the logs are all in the window.

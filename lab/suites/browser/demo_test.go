@@ -147,7 +147,7 @@ func pictureConsensus(p *page, b *bank) {
 	must(p.t, err)
 	p.visit("#/consensus")
 	p.tells("posts", "posts", "applies", "applies")
-	p.stepTo("posts its side")
+	p.stepTo("(the FINISH)")
 	p.until("scrollTo(0, 0), document.activeElement.blur(), true")
 
 	// The README shows these about 800 pixels wide, so their window is narrow.

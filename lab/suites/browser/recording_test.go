@@ -19,7 +19,7 @@ import (
 
 const recordingOfTheDocs = "../../../docs/recording.html"
 
-var recordingFile = flag.String("recording", "", "write a recording of the five scenes to `FILE`")
+var recordingFile = flag.String("recording", "", "write a recording of the six scenes to `FILE`")
 
 // TestRecord makes the documents' recording from a running demo, and checks its scenes on the way.
 func TestRecord(t *testing.T) {
@@ -28,7 +28,7 @@ func TestRecord(t *testing.T) {
 	}
 	b := startDemo(t)
 	p := browseAt(t, b.url, "#/consensus")
-	testFiveScenes(p, b)
+	testSixScenes(p, b)
 	saved := p.download("Save")
 	require.False(t, t.Failed(), "the recording is not written")
 	require.NoError(t, os.WriteFile(*recordingFile, []byte(saved), 0o644))
@@ -62,6 +62,7 @@ func testRecordingOfTheDocs(p *page) {
 		{"Catching up", "has caught up", "11 on C1 9 0 0 9 12 on C1 11 0 0 11"},
 		{"Overwritten entry", "discards its entr", "1030 on C2 11 0 0 11"},
 		{"Dead coordinator", "It needs no coordinator", "7 on C1 moved 9 0 0 9 2007 on C3 moved 11 0 0 11"},
+		{"Split vote", "The vote is split", "No step of this action concerns an account."},
 	} {
 		// The scene ends with its accounts, and each step has a sentence.
 		p.chooseScene(scene.topic)
@@ -111,6 +112,50 @@ func TestPhoneShowsTheBalancesAtEveryStep(t *testing.T) {
 	for step := range steps {
 		p.keys(kb.ArrowRight)
 		require.Empty(t, evaluate[[]string](p, outOfSight), "step %d", step+1)
+	}
+}
+
+func TestSplitVoteOnAPhone(t *testing.T) {
+	p := browse(t, "about:blank")
+	p.use(screen{390, 700, "light"})
+	p.open(recordingOfTheDocs)
+	p.chooseScene("Split vote")
+
+	// A click shows a refusal's fields.
+	p.clickMessage("vote: no")
+	p.shows("RequestVote reply term:", "voteGranted: no")
+
+	// The keyboard leads on to two candidates of one term, and then to a leader.
+	p.stepTo("The vote is split")
+	term := p.until(`/own vote in term (\d+)/.exec(probe.text())?.[1]`)
+	require.Equal(t, 2, strings.Count(p.until("probe.text()"), " candidate, term "+term))
+	p.shows("Click a message")
+	p.stepTo("gives its only vote")
+	p.shows("voteGranted: yes")
+	p.stepTo("becomes leader")
+	p.lacks("leader, term " + term)
+}
+
+func TestLabelsDoNotOverprint(t *testing.T) {
+	// Scenes differ from run to run, so the documents' recording gets longer labels on neighbouring lanes.
+	saved, err := os.ReadFile(recordingOfTheDocs)
+	require.NoError(t, err)
+	require.Contains(t, string(saved), `"label":"applies `)
+	file := filepath.Join(t.TempDir(), "long.html")
+	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(saved), `"label":"applies `, `"label":"overwrites 10–`)), 0o600))
+	p := browse(t, "about:blank")
+	p.open(file)
+	const overprinted = `((labels) => labels.flatMap((a, i) => labels.slice(0, i)
+		.filter((b) => a.row === b.row && a.box.left < b.box.right && b.box.left < a.box.right).map((b) => a.text + " and " + b.text))
+	)([...document.querySelectorAll(".step text")].map((text) =>
+		({ text: text.textContent, box: text.getBoundingClientRect(), row: text.closest("svg").getAttribute("y") })))`
+	for _, width := range []int64{1366, 390} {
+		p.use(screen{width, 700, "light"})
+		for _, name := range evaluate[[]string](p, "probe.names('nav a')") {
+			p.follow(name)
+			p.until("probe.names('[aria-current]').includes(%s)", name)
+			require.Empty(t, evaluate[[]string](p, overprinted), "%s at %d pixels", name, width)
+		}
 	}
 }
 

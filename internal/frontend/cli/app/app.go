@@ -51,6 +51,10 @@ type App struct {
 	// ExpectRefusal tells a script that a refusal of the running command is no failure. It may be nil.
 	ExpectRefusal func()
 
+	// NoteResult gives the demo's page Consensus the result of the running command, which must have no
+	// reference or metadata. It is nil outside the demo's shell.
+	NoteResult func(text string)
+
 	// CourseBatches has the batches whose server failures the demo has carried out. It is nil outside
 	// the demo.
 	CourseBatches map[string]bool
@@ -106,7 +110,7 @@ type Backend interface {
 type DemoControls interface {
 	sandbox.Faults
 	Grow(ctx context.Context, args []string) (string, error)
-	BeginScene(shell.Line) (end func(exitCode int))
+	BeginScene(shell.Line) (end func(exitCode int, result string))
 }
 
 // connected is a client with the topology that it has learned from the servers.

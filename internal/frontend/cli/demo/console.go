@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -63,8 +64,9 @@ func (d *Demo) serveRecording(w http.ResponseWriter, r *http.Request) {
 // payingCommands are the shell's commands that send transfers.
 var payingCommands = []string{"Transfer", "FileTransfer", "Hold", "Refund", "Reverse", "Resolve", "Cancel", "CrashClient", "CutLeader"}
 
-// shellResults say what became of a line of the shell that has failed, by its exit code.
+// shellResults say what became of a line of the shell that has no result of its own, by its exit code.
 var shellResults = map[int]string{
+	exit.OK:          "The command succeeded.",
 	exit.Usage:       "The command was invalid.",
 	exit.Refused:     "The command was refused.",
 	exit.Unavailable: "UNAVAILABLE: the command was not applied.",
@@ -73,19 +75,22 @@ var shellResults = map[int]string{
 
 // BeginScene starts a scene of the page "Consensus" if a line sends transfers or changes servers.
 // Call end when the line has run.
-func (d *Demo) BeginScene(l shell.Line) (end func(exitCode int)) {
-	endScene := d.beginScene(l)
-	return func(exitCode int) { endScene(shellResults[exitCode]) }
+func (d *Demo) BeginScene(l shell.Line) (end func(exitCode int, result string)) {
+	endScene := d.beginScene(l, "")
+	return func(exitCode int, result string) {
+		endScene(cmp.Or(result, shellResults[exitCode], "The command failed."))
+	}
 }
 
-func (d *Demo) beginScene(l shell.Line) (end func(result string)) {
+// beginScene takes the id of the line's transfer, if that is known.
+func (d *Demo) beginScene(l shell.Line, id string) (end func(result string)) {
 	pays := slices.Contains(payingCommands, l.Name)
 	if !pays && !l.Fault && l.Name != shell.Grow {
 		return func(string) {}
 	}
 	title := strings.Join(append([]string{l.Name}, l.Args...), " ")
 	title, _, _ = strings.Cut(title, " --") // flags may have a reference, metadata or a token
-	return d.History.Begin(scenes.Action{Title: title, Pays: pays, Crashes: l.Name == "CrashClient"})
+	return d.History.Begin(scenes.Action{Title: title, Pays: pays, ID: id, Crashes: l.Name == "CrashClient", Delays: l.Name == "SplitVote"})
 }
 
 // serveLine runs a line of the shell for the console.
@@ -113,7 +118,9 @@ func (d *Demo) runLine(ctx context.Context, line string) (text string, err error
 	if !l.Fault && l.Name != shell.Grow && l.Name != "Transfer" {
 		return "", exit.Usagef("%q is not a fault command", line)
 	}
-	end := d.beginScene(l)
+	id := client.NewID() // the console's lines can overlap, so only the id tells their messages apart
+	ctx = sandbox.WithTransferID(ctx, id)
+	end := d.beginScene(l, id.String())
 	defer func() {
 		if err != nil {
 			end(describeFailure(err))

@@ -206,6 +206,7 @@ func placeHold(ctx context.Context, a *app.App, args []string, word string, o ba
 	if h.Status == "ended" {
 		suffix += ". It has ended"
 	}
+	noteResult(a, "HELD", &v)
 	paymentLines(a, a.Out, &v, headline{verdict: "HELD", suffix: suffix, right: cmp.Or(v.SentID, a.IDs.Note(v.ID))})
 	warnOtherText(a, &v)
 	return nil

@@ -86,6 +86,7 @@ func (h *holdAdjustment) run(ctx context.Context, args []string) error {
 	if o.Decrease {
 		verdict = "DECREASED"
 	}
+	noteResult(a, verdict, &v)
 	paymentLines(a, a.Out, &v, headline{verdict: verdict, right: cmp.Or(v.SentID, a.IDs.Note(v.ID))})
 	warnOtherText(a, &v)
 	return nil

@@ -75,6 +75,7 @@ func withOtherReference(t report.Transfer, err error) report.Transfer {
 
 // printTransfer writes one outcome and returns the error that goes with it.
 func printTransfer(a *app.App, t report.Transfer) error {
+	noteResult(a, strings.ToUpper(string(t.Outcome)), &t)
 	var end *exit.Error
 	if t.Error != nil {
 		a.Advise(t.Error)
@@ -106,6 +107,21 @@ func printTransfer(a *app.App, t report.Transfer) error {
 	}
 	end.Printed = a.Format.IsJSON() || a.Format == output.Table && t.Outcome == client.Aborted
 	return end
+}
+
+// noteResult passes an outcome to the demo's page Consensus.
+func noteResult(a *app.App, verdict string, t *report.Transfer) {
+	if a.NoteResult == nil {
+		return
+	}
+	text := verdict + "  " + strings.Join(partTexts(a, payments(t)), ", ")
+	switch {
+	case t.Reason != "":
+		text += " (" + human.Words(string(t.Reason)) + ")"
+	case t.AlreadyNs != 0:
+		text = "already " + text
+	}
+	a.NoteResult(strings.TrimSpace(text))
 }
 
 // warnOtherText says that the text of a retry was not stored.

@@ -51,8 +51,10 @@ func newShell(a *app.App) *shell.Shell {
 func runShellLine(ctx context.Context, a *app.App, line shell.Line) (code int) {
 	own := *a
 	if a.Faults != nil {
+		var result string
+		own.NoteResult = func(text string) { result = text }
 		end := a.Faults.BeginScene(line)
-		defer func() { end(code) }()
+		defer func() { end(code, result) }()
 	}
 	if line.Fault || line.Name == shell.Grow && a.Faults != nil {
 		return runFault(ctx, &own, line)
@@ -78,6 +80,10 @@ func runFault(ctx context.Context, a *app.App, l shell.Line) int {
 		v.Text, err = a.Faults.Grow(ctx, l.Args)
 	} else {
 		v.Text, err = sandbox.RunFault(ctx, a.Faults, l.Name, l.Args)
+	}
+	a.NoteResult(v.Text)
+	if err != nil {
+		a.NoteResult(err.Error())
 	}
 	return a.Report(a.Answer(&v, &v.Error, err, func(w io.Writer) {
 		if v.Text != "" {

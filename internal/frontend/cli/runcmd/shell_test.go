@@ -173,7 +173,8 @@ func TestPerformanceReset(t *testing.T) {
 // fakeFaults records the calls that it receives.
 type fakeFaults struct {
 	app.DemoControls
-	calls []string
+	calls   []string
+	results []string // of the scenes
 }
 
 func (f *fakeFaults) note(format string, args ...any) (string, error) {
@@ -185,7 +186,12 @@ func (f *fakeFaults) DownSince(int) time.Time { return time.Time{} }
 func (f *fakeFaults) Change(_ context.Context, fault string, n int) (string, error) {
 	return f.note("%s %d", strings.ToLower(fault), n)
 }
-func (f *fakeFaults) BeginScene(shell.Line) func(int) { return func(int) {} }
+func (f *fakeFaults) BeginScene(shell.Line) func(int, string) {
+	return func(_ int, result string) { f.results = append(f.results, result) }
+}
+func (f *fakeFaults) SplitVote(_ context.Context, id shard.ID) (string, error) {
+	return f.note("split vote %s", id)
+}
 func (f *fakeFaults) CutLeader(_ context.Context, args []string) (string, error) {
 	return f.note("cut leader %v", args)
 }
@@ -224,6 +230,9 @@ Kill x
 CrashClient 10
 CrashClient 2 7
 Partition 1
+SplitVote
+split-vote c3
+SplitVote 2
 `)
 	f := &fakeFaults{}
 	s.Faults = f
@@ -231,13 +240,26 @@ Partition 1
 	want := []string{
 		"kill 3", "kill 5", "restart 3", "restart 1", "restart 3", "pause 4", "resume 7", "resume 9",
 		"partition [[1 2] [3]]", "partition [[2] [1 3]]", "heal", "kill 3", "restart 3", "restart 4", "crash 4 []", "crash 2 [7 2007 5]",
+		"split vote C1", "split vote C3",
 	}
 	if fmt.Sprint(f.calls) != fmt.Sprint(want) {
 		t.Errorf("calls:\n%q\nwant:\n%q", f.calls, want)
 	}
-	if n := strings.Count(notes.String(), "xample"); n != 5 {
-		t.Errorf("%d errors with an example, want 5:\n%s", n, notes)
+	if n := strings.Count(notes.String(), "xample"); n != 6 {
+		t.Errorf("%d errors with an example, want 6:\n%s", n, notes)
 	}
+}
+
+func TestScenesGetTheResultsOfTheShell(t *testing.T) {
+	s, _, _ := scriptShell(t, "Transfer 1 2 3 --id a --reference secret\nTransfer 1 2 3 --id a --reference secret\nTransfer 1 2 999\nHeal\nKill x\n")
+	f := &fakeFaults{}
+	s.Faults = f
+
+	runcmd.RunShell(context.Background(), s, false)
+
+	require.Equal(t, []string{
+		"COMMITTED  1 -> 2: 3", "already COMMITTED  1 -> 2: 3", "ABORTED  1 -> 2: 999 (insufficient funds)", "done", `not a server number or cluster: "x"`,
+	}, f.results)
 }
 
 // TestCommandsAcceptUniqueIDSuffixes refers to recently shown ids by their last characters.

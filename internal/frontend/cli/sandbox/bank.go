@@ -40,9 +40,11 @@ type Bank struct {
 	topology atomic.Pointer[shard.Topology]
 	running  func(n int) bool // whether server n is running and not paused; replaced in tests
 
-	mu sync.Mutex // guards blocked
+	mu sync.Mutex // guards blocked and delayed
 	// blocked lists, for each server, the servers that it cannot reach.
 	blocked map[int][]int
+	// delayed has the servers whose messages SplitVote is delaying.
+	delayed map[int]bool
 }
 
 // Client is the part of *client.Client that a Bank needs.
@@ -70,7 +72,7 @@ func New(keep string, t *shard.Topology) (b *Bank, end func(), err error) {
 	} else if dir, err = filepath.Abs(keep); err == nil {
 		err = os.MkdirAll(dir, 0o700)
 	}
-	b = &Bank{Dir: dir, ConfigPath: filepath.Join(dir, "bank.toml")}
+	b = &Bank{Dir: dir, ConfigPath: filepath.Join(dir, "bank.toml"), delayed: map[int]bool{}}
 	if err == nil && hasOtherBank(dir, t) {
 		return nil, remove, exit.Usagef("%s has the data of another bank, which must not get made-up payments", dir).Hint("choose a new directory with --data-dir DIR")
 	}

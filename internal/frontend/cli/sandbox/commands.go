@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -28,6 +29,9 @@ type Faults interface {
 	CrashClient(ctx context.Context, point int, args []string) (string, error)
 	// CutLeader cuts off the leader of the payer's cluster, and at once sends the transfer in args.
 	CutLeader(ctx context.Context, args []string) (string, error)
+	// SplitVote makes two servers of a cluster campaign in one term that neither wins. It ends with a
+	// leader of a later term, and leaves no fault behind.
+	SplitVote(ctx context.Context, id shard.ID) (string, error)
 	// Leader returns the leader of a cluster.
 	Leader(ctx context.Context, id shard.ID) (int, error)
 	// Servers returns the servers of a cluster that are in one of the states, or all of them if
@@ -52,6 +56,13 @@ func RunFault(ctx context.Context, f Faults, name string, args []string) (string
 		return f.Heal(ctx)
 	case "CutLeader":
 		return f.CutLeader(ctx, args)
+	case "SplitVote":
+		word := cmp.Or(strings.Join(args, " "), "C1")
+		cluster, ok := parseCluster(word)
+		if !ok {
+			return "", exit.Usagef("not a cluster: %q", word).Hint("for example: SplitVote C1")
+		}
+		return f.SplitVote(ctx, cluster)
 	case "CrashClient":
 		const example = "for example: CrashClient 4 7 2007 1"
 		if len(args) != 1 && len(args) != 4 {

@@ -48,7 +48,7 @@ const inTransitMax = 500 * time.Millisecond
 
 // CrashClient implements Faults.
 func (b *Bank) CrashClient(ctx context.Context, point int, args []string) (string, error) {
-	t, err := b.crashTransfer(point, args)
+	t, err := b.crashTransfer(ctx, point, args)
 	if err != nil {
 		return "", err
 	}
@@ -103,7 +103,7 @@ func (b *Bank) CrashClient(ctx context.Context, point int, args []string) (strin
 // crashTransfer returns the transfer that args describe. Without args, it moves one unit from the
 // seventh account of the first shard to that of the last, or more than the account has if the crash
 // point needs a no vote.
-func (b *Bank) crashTransfer(point int, args []string) (client.Transfer, error) {
+func (b *Bank) crashTransfer(ctx context.Context, point int, args []string) (client.Transfer, error) {
 	if len(args) != 3 {
 		clusters := b.Topology().Founding().Clusters
 		args = []string{(clusters[0].Range.First + 6).String(), (clusters[len(clusters)-1].Range.First + 6).String(), "1"}
@@ -111,11 +111,19 @@ func (b *Bank) crashTransfer(point int, args []string) (client.Transfer, error) 
 			args[2] = "1000000"
 		}
 	}
-	return b.parseTransfer(args)
+	return b.parseTransfer(ctx, args)
 }
 
-// parseTransfer parses X Y AMT, and gives the transfer a new id.
-func (b *Bank) parseTransfer(args []string) (client.Transfer, error) {
+type transferIDKey struct{}
+
+// WithTransferID returns a context in which Transfer, CutLeader and CrashClient send their transfer
+// under an id that the caller knows in advance.
+func WithTransferID(ctx context.Context, id client.ID) context.Context {
+	return context.WithValue(ctx, transferIDKey{}, id)
+}
+
+// parseTransfer parses X Y AMT, and gives the transfer the context's id, or else a new one.
+func (b *Bank) parseTransfer(ctx context.Context, args []string) (client.Transfer, error) {
 	if len(args) != 3 {
 		return client.Transfer{}, exit.Usagef("a transfer needs a payer, a payee and an amount, for example: 1 2 3")
 	}
@@ -128,6 +136,9 @@ func (b *Bank) parseTransfer(args []string) (client.Transfer, error) {
 		return t, exit.Errorf(client.CodeRefused, "%s", why.Message)
 	}
 	t.ID = client.NewID()
+	if id, ok := ctx.Value(transferIDKey{}).(client.ID); ok {
+		t.ID = id
+	}
 	return t, nil
 }
 

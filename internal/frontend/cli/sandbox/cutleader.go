@@ -12,7 +12,7 @@ import (
 
 // Transfer sends the transfer X Y AMT between founding accounts, and describes its outcome.
 func (b *Bank) Transfer(ctx context.Context, args []string) (string, error) {
-	t, err := b.parseTransfer(args)
+	t, err := b.parseTransfer(ctx, args)
 	if err != nil {
 		return "", err
 	}
@@ -34,7 +34,7 @@ func (b *Bank) send(ctx context.Context, t client.Transfer) (string, error) {
 // CutLeader implements Faults. A leader notices a partition within a second, so a user could not
 // type the two commands in time.
 func (b *Bank) CutLeader(ctx context.Context, args []string) (string, error) {
-	t, err := b.parseTransfer(args)
+	t, err := b.parseTransfer(ctx, args)
 	if err != nil {
 		return "", err
 	}

@@ -184,10 +184,13 @@ func (b *Bank) setBlocks(ctx context.Context, blocked map[int][]int) error {
 	return nil
 }
 
-// sendBlocks sends server n the list of servers that it must not reach.
+// sendBlocks sends server n the list of servers that it must not reach, and its delay.
 func (b *Bank) sendBlocks(ctx context.Context, n int) error {
 	b.mu.Lock()
 	var q transport.Faults
+	if b.delayed[n] {
+		q.DelayMs = splitDelayMs
+	}
 	for _, other := range b.blocked[n] {
 		q.Block = append(q.Block, shard.ServerID(other))
 	}

@@ -59,6 +59,8 @@ func (n *narrator) refusal(e *event) (label, sentence string) {
 	remark := ""
 	isLocal := n.local[e.Transfers[0].ID]
 	isInquiry := e.Message == trace.Inquire || e.Message == trace.Poison
+	known := n.state[e.Server]
+	logged := slices.IndexFunc(known.Log, func(entry trace.Entry) bool { return slices.Contains(entry.IDs, e.Transfers[0].ID) })
 	switch {
 	case e.Refusal == "LOST":
 		label = "no longer leader"
@@ -68,9 +70,13 @@ func (n *narrator) refusal(e *event) (label, sentence string) {
 		sentence = says(e, "cannot take the request of %s at the moment. That decides nothing.", to)
 	case e.Refusal != "NOT_LEADER":
 		sentence = says(e, "cannot take the request of %s at the moment. That is not a vote.", to)
-	case isInquiry && isLocal:
+	case isInquiry && logged >= 0 && known.Log[logged].Index > known.Commit:
+		entry := known.Log[logged : logged+1]
+		sentence = says(e, "has %s in its log, but does not know whether it will be committed. It tells %s to ask the leader.",
+			spanOf(entry[0].Index, entry).withContent(entry), to)
+	case isInquiry && logged < 0 && isLocal:
 		sentence = says(e, "has no committed entry for the transfer. Only a leader can be sure that the cluster has none.")
-	case isInquiry:
+	case isInquiry && logged < 0:
 		sentence = says(e, "has no vote in its log. Any server can report a vote, but only the leader can be sure that there is none.")
 	default:
 		sentence = says(e, "tells %s that it is not the leader, so the request must go to another server.", to)

@@ -7,5 +7,6 @@
 // fold events and leave them out, but it never infers one that was not recorded.
 //
 // history.go collects the events, scene.go selects those of an action, and raft.go and commit.go put
-// them into words. money.go adds the accounts, whose amounts are also those that a server recorded.
+// them into words. delivery.go finds out what became of each message, and fields.go lists its content.
+// money.go adds the accounts, whose amounts are also those that a server recorded.
 package scenes

@@ -36,6 +36,10 @@ type event struct {
 type fault struct {
 	label, sentence string
 	conditions      map[int]string // each server's Bank.Condition after the fault
+	// stopped has the servers that the fault has killed or paused. What they did from readNs, when
+	// their events were last collected, until doneNs is not in the record.
+	stopped        []int
+	readNs, doneNs int64
 }
 
 // Bank is the bank whose events are collected. sandbox.Bank implements it.
@@ -51,10 +55,15 @@ type Bank interface {
 type Action struct {
 	Number int    `json:"number"`
 	Title  string `json:"title"`
-	// Pays is set if the transfers that clients send during the action belong to that action.
-	Pays bool `json:"-"`
+	// Pays is set if the action sends transfers. If it has an ID, that is the id of its only transfer.
+	// Otherwise it gets all that clients send meanwhile and no other action has, so two paying actions
+	// without an ID must not overlap.
+	Pays bool   `json:"-"`
+	ID   string `json:"-"`
 	// Crashes is set if the action tries to kill the coordinator of its transfers.
 	Crashes bool `json:"-"`
+	// Delays is set if the action delays messages between servers.
+	Delays  bool `json:"-"`
 	Running bool `json:"running"`
 	// Result is what the command has reported. It may be empty.
 	Result string `json:"result"`
@@ -131,18 +140,31 @@ func (h *History) Fault(ctx context.Context, label, sentence string, inject func
 	defer h.collecting.Unlock()
 	h.collect(ctx)
 	e := event{Event: trace.Event{Kind: faultEvent, TimeNs: time.Now().UnixNano()}}
+	before := h.conditions()
 	if err := inject(); err != nil {
 		return err
 	}
-	e.fault = &fault{label: label, sentence: sentence, conditions: map[int]string{}}
-	for _, s := range h.bank.Topology().Servers() {
-		e.fault.conditions[int(s.ID)] = h.bank.Condition(int(s.ID))
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	e.fault = &fault{label: label, sentence: sentence, conditions: h.conditions(), readNs: h.collectedNs, doneNs: time.Now().UnixNano()}
+	for server, condition := range e.fault.conditions {
+		if isStopped(condition) && !isStopped(before[server]) {
+			e.fault.stopped = append(e.fault.stopped, server)
+		}
+	}
 	h.add([]event{e})
 	return nil
 }
+
+func (h *History) conditions() map[int]string {
+	all := map[int]string{}
+	for _, s := range h.bank.Topology().Servers() {
+		all[int(s.ID)] = h.bank.Condition(int(s.ID))
+	}
+	return all
+}
+
+func isStopped(condition string) bool { return condition == "killed" || condition == "paused" }
 
 // collect reads the new events of all running servers. The caller holds h.collecting.
 func (h *History) collect(ctx context.Context) {

@@ -3,15 +3,11 @@ package scenes
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/trace"
 	"raftbank/internal/text/human"
 )
-
-// transitMax is how long a message without a record of its receipt counts as still in transit.
-const transitMax = 200 * time.Millisecond
 
 // narrator goes through the events of a scene, and turns them into steps.
 type narrator struct {
@@ -20,13 +16,15 @@ type narrator struct {
 	state    servers // after the current event
 	before   Server  // the state of the current event's server before that event
 
-	lost       map[int]bool // positions of the sent messages that have no receipt
+	fates      map[int]fate // by position
 	folded     map[int]bool // positions of the messages that an earlier step includes
 	closed     map[connection]bool
 	rejections map[rejection]bool // in the whole scene
 	votes      ballots
 	// supporters has the servers that have voted for each candidate in its current election.
 	supporters map[int][]int
+	// refused has the last term in which each candidate has refused its vote to a rival.
+	refused map[int]uint64
 	// written has the last write of each follower, until the follower has acknowledged it.
 	written map[int]*event
 	// behind has the servers that have returned from a fault and are still catching up, with the
@@ -67,7 +65,7 @@ type rejection struct {
 func newNarrator(h *History, first, end int) *narrator {
 	n := &narrator{
 		topology: h.bank.Topology(), events: h.events[:end], state: h.stateAt(first),
-		lost: lostMessages(h.events, first, h.collectedNs), folded: map[int]bool{}, closed: map[connection]bool{},
+		folded: map[int]bool{}, refused: map[int]uint64{}, closed: map[connection]bool{},
 		votes: ballots{}, supporters: map[int][]int{}, written: map[int]*event{}, lastHeartbeats: map[int]uint64{},
 		rejections: map[rejection]bool{}, behind: map[int]uint64{}, repeated: map[request]bool{}, local: map[string]bool{},
 	}
@@ -90,37 +88,6 @@ func newNarrator(h *History, first, end int) *narrator {
 		}
 	}
 	return n
-}
-
-// lostMessages returns the positions, from first on, of the messages between servers that were sent
-// but not received. Each received message is matched with the latest equal sent message that is
-// still unmatched.
-func lostMessages(events []event, first int, collectedNs int64) map[int]bool {
-	type key struct {
-		from     int
-		envelope trace.Envelope
-	}
-	waiting := map[key][]int{}
-	for i := first; i < len(events); i++ {
-		e := &events[i]
-		switch {
-		case e.Peer == Client:
-		case e.Kind == trace.Sent:
-			k := key{e.Server, e.Envelope}
-			waiting[k] = append(waiting[k], i)
-		case e.Kind == trace.Received:
-			k := key{e.Peer, e.Envelope}
-			k.envelope.Peer = e.Server
-			waiting[k] = waiting[k][:max(0, len(waiting[k])-1)]
-		}
-	}
-	lost := map[int]bool{}
-	for _, positions := range waiting {
-		for _, i := range positions {
-			lost[i] = events[i].TimeNs < collectedNs-transitMax.Nanoseconds()
-		}
-	}
-	return lost
 }
 
 // narrate applies the event at a position, and returns its steps.
@@ -173,11 +140,20 @@ func (n *narrator) describe(i int) []*Step {
 		step = n.disconnected(e)
 	case trace.Received:
 		step = n.received(e)
+		if n.fates[i] == sendingUnrecorded {
+			step = n.lastMessage(e)
+		}
 	case trace.Sent:
 		step = n.sent(i)
 	}
 	if step == nil {
 		return nil
+	}
+	if len(step.To) > 0 {
+		step.Message, step.Fields = describeMessage(e, step)
+	}
+	if split := n.splitVote(e); split != nil {
+		return []*Step{step, split}
 	}
 	return []*Step{step}
 }
@@ -216,9 +192,10 @@ func (n *narrator) sent(i int) *Step {
 	}
 	e := n.ownPart(&n.events[i])
 	step := &Step{Style: CommitMessage, From: e.Server, ids: transferIDs(e.Transfers)}
+	fates := map[fate][]int{}
 	for j := i; j < len(n.events); j++ {
 		next := &n.events[j]
-		if next.Server != e.Server {
+		if next.Server != e.Server || j > i && next.Kind == trace.Sent && next.Reply { // a reply can come between two copies
 			continue
 		}
 		if j > i && (!isCopy(&n.events[i], next) || slices.Contains(step.To, next.Peer)) {
@@ -226,7 +203,8 @@ func (n *narrator) sent(i int) *Step {
 		}
 		n.folded[j] = true
 		step.To = append(step.To, next.Peer)
-		if n.lost[j] || n.closed[connection{e.Server, e.Conn}] {
+		fates[n.fates[j]] = append(fates[n.fates[j]], next.Peer)
+		if n.fates[j] == lost || n.closed[connection{e.Server, e.Conn}] {
 			step.Lost = append(step.Lost, next.Peer)
 		}
 	}
@@ -241,6 +219,12 @@ func (n *narrator) sent(i int) *Step {
 	}
 	if step.Label == "" {
 		return nil
+	}
+	if servers := fates[delayed]; servers != nil {
+		step.Sentence += " It is delayed on its way to " + names(servers...) + "."
+	}
+	if servers := fates[receiptUnrecorded]; servers != nil {
+		step.Sentence += " The record of " + names(servers...) + " ends too early to show whether it arrives."
 	}
 	for _, server := range step.Lost {
 		if n.state[server].Condition == "paused" {

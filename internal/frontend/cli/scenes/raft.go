@@ -129,7 +129,11 @@ func (n *narrator) raftMessage(e *event, step *Step) (label, sentence string) {
 			"it asks %s whether it could win term %d.", to, e.Term)
 	case e.Message == trace.RequestVote:
 		delete(n.supporters, e.Server)
-		return "RequestVote", says(e, "begins term %s as a candidate, votes for itself, and asks %s for a vote.", n.term(e), to)
+		sentence = says(e, "begins term %s as a candidate, votes for itself, and asks %s for a vote.", n.term(e), to)
+		if rivals := n.rivals(e.Server); rivals != nil {
+			sentence += " The request of " + names(rivals...) + " for the same term has not arrived yet."
+		}
+		return "RequestVote", sentence
 	case e.Message == trace.TimeoutNow:
 		return "TimeoutNow", says(e, "hands over its leadership: it tells %s to begin an election at once.", to)
 	}
@@ -140,13 +144,57 @@ func (n *narrator) vote(e *event) (label, sentence string) {
 	switch {
 	case e.Message == trace.PreVote && e.Refusal == "":
 		return "pre-vote: yes", says(e, "would vote for server %d: it has no leader either, and its own log is not newer.", e.Peer)
+	case e.Message == trace.PreVote && e.State.Role == "candidate":
+		return "pre-vote: no", says(e, "would not vote for server %d, and is a candidate itself by now.", e.Peer)
 	case e.Message == trace.PreVote:
 		hidden := hiddenTermNote(n.state[e.Server], n.state[e.Peer])
 		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer.%s", e.Peer, hidden)
 	case e.Refusal == "":
 		return "vote: yes", says(e, "gives its only vote of term %s to server %d, after writing that to disk.", n.term(e), e.Peer)
+	case e.State.Role == "candidate":
+		return "vote: no", says(e, "refuses to vote for server %d, because it has given its only vote of term %s to itself.", e.Peer, n.term(e))
 	}
 	return "vote: no", says(e, "refuses to vote for server %d: it has already voted in term %d, or its own log is newer.", e.Peer, e.Term)
+}
+
+// rivals returns the other candidates of a server's term.
+func (n *narrator) rivals(server int) []int {
+	var list []int
+	for _, other := range n.peers(server) {
+		if other.Role == "candidate" && other.wholeTerm == n.state[server].wholeTerm {
+			list = append(list, other.Server)
+		}
+	}
+	return list
+}
+
+// peers returns the state of the other servers of a server's cluster.
+func (n *narrator) peers(server int) (list []Server) {
+	_, c, _ := n.topology.Server(shard.ServerID(server))
+	for _, s := range c.Servers {
+		if int(s.ID) != server {
+			list = append(list, n.state[int(s.ID)])
+		}
+	}
+	return list
+}
+
+// splitVote returns a step if an event is the second of two rivals' refusals of each other, no other
+// server can vote, and the record has no leader of their term. Otherwise it returns nil.
+func (n *narrator) splitVote(e *event) *Step {
+	if e.Kind != trace.Sent || e.Message != trace.RequestVote || e.Refusal == "" || n.refused[e.Server] == e.State.WholeTerm {
+		return nil
+	}
+	n.refused[e.Server] = e.State.WholeTerm
+	canVote := slices.ContainsFunc(n.peers(e.Server), func(s Server) bool { return s.Server != e.Peer && s.Condition == "" })
+	if n.refused[e.Peer] != e.State.WholeTerm || canVote || n.terms.hasLeader(n.state[e.Server]) {
+		return nil
+	}
+	return &Step{
+		Style: Decision, Label: fmt.Sprintf("split vote: term %d has no leader", e.State.Term), topic: splitVoteTopic,
+		Sentence: fmt.Sprintf("The vote is split: %s each have only their own vote in term %d, so neither wins. "+
+			"After a random timeout, one of them will try the next term.", names(e.Server, e.Peer), e.State.Term),
+	}
 }
 
 func (n *narrator) appendEntries(e *event, step *Step) (label, sentence string) {

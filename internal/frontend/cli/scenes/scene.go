@@ -61,6 +61,9 @@ type Step struct {
 	Label    string `json:"label"`
 	Sentence string `json:"sentence"`
 	Repeats  int    `json:"repeats,omitzero"` // retries that are folded into this step
+	// Message and Fields are the name and the content of a message. Of retries, they describe the first.
+	Message string  `json:"message,omitzero"`
+	Fields  []Field `json:"fields,omitzero"`
 	// Changed has the servers whose state differs from that of the previous step.
 	Changed []Server `json:"changed"`
 	// Accounts has the accounts of the scene's transfers after the step, each payer before its payee.
@@ -84,6 +87,7 @@ const (
 	electionTopic
 	isolationTopic
 	catchUpTopic
+	splitVoteTopic
 	overwriteTopic
 	crashTopic
 )
@@ -95,6 +99,7 @@ var topicNames = map[topic]string{
 	electionTopic:  "Election",
 	isolationTopic: "Isolated leader",
 	catchUpTopic:   "Catching up",
+	splitVoteTopic: "Split vote",
 	overwriteTopic: "Overwritten entry",
 	crashTopic:     "Dead coordinator",
 }
@@ -114,9 +119,13 @@ type selection struct {
 	nextNs, endNs int64
 }
 
+func (s *selection) owns(step *Step) bool {
+	return slices.ContainsFunc(step.ids, func(id string) bool { return s.own[id] })
+}
+
 func (s *selection) includes(step *Step, timeNs int64) bool {
 	switch {
-	case slices.ContainsFunc(step.ids, func(id string) bool { return s.own[id] }):
+	case s.owns(step):
 		return true
 	case timeNs >= s.nextNs:
 		return false
@@ -132,6 +141,9 @@ func (h *History) selectionFor(i int) selection {
 	s := selection{own: map[string]bool{}, foreign: map[string]bool{}, nextNs: math.MaxInt64, endNs: math.MaxInt64}
 	for _, id := range h.sentBetween(0, math.MaxInt64) { // also by other clients, such as the console's forms
 		s.foreign[id] = true
+	}
+	for _, other := range h.actions { // its request can be missing from the record of a killed server
+		s.foreign[other.ID] = true
 	}
 	for j := 0; j < i && !a.Pays; j++ { // a fault's scene shows what becomes of earlier transfers
 		for _, id := range h.sentDuring(j) {
@@ -182,20 +194,21 @@ func (h *History) finishedNs(s *selection, fromNs int64) int64 {
 	return finishedNs
 }
 
-// sentDuring returns the ids of the transfers that clients began during h.actions[n], if it pays. If
-// two such actions overlap, a transfer belongs to the one that began last.
+// sentDuring returns the ids of the transfers of h.actions[n].
 func (h *History) sentDuring(n int) []string {
 	a := h.actions[n]
-	if !a.Pays {
+	switch {
+	case !a.Pays:
 		return nil
+	case a.ID != "":
+		return []string{a.ID}
 	}
-	endNs := cmp.Or(a.endNs, math.MaxInt64)
-	for _, later := range h.actions[n+1:] {
-		if later.Pays {
-			endNs = min(endNs, later.beginNs)
-		}
-	}
-	return h.sentBetween(a.beginNs, endNs)
+	// The transfer of an action that has ended can become this one's too, as in Resolve.
+	return slices.DeleteFunc(h.sentBetween(a.beginNs, cmp.Or(a.endNs, math.MaxInt64)), func(id string) bool {
+		return slices.ContainsFunc(h.actions, func(other *Action) bool {
+			return other.ID == id && (other.Running || other.endNs > a.beginNs)
+		})
+	})
 }
 
 // sentBetween returns the ids of the transfers that clients began in a period.
@@ -215,13 +228,14 @@ func (h *History) scene(i int) *Scene {
 	selected := h.selectionFor(i)
 	first, end := h.position(action.beginNs), h.position(selected.endNs)
 	n := newNarrator(h, first, end)
+	n.fates = h.fates(action)
 	n.awaitsCrash = action.crashed
 	n.isForeign = func(t trace.Transfer) bool { return selected.foreign[t.ID] && !selected.own[t.ID] }
 	scene := &Scene{Action: *action, Before: n.terms.mark(n.state.changedSince(nil))}
 	scene.Steps = h.gapsAround(action, min(end, h.position(selected.nextNs)))
-	// The only steps so far are gaps in the record. If there is a gap, it may hide the transfer.
-	scene.Unsent = action.Pays && len(selected.own) == 0 && len(scene.Steps) == 0
 	scene.addSteps(n, &selected, first)
+	mayBeSent := func(step *Step) bool { return step.Style == Gap || selected.owns(step) }
+	scene.Unsent = action.Pays && !slices.ContainsFunc(scene.Steps, mayBeSent)
 
 	highest := noTopic
 	transfers := map[string]bool{}

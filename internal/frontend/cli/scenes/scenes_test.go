@@ -92,15 +92,34 @@ func TestOverlappingTransfersKeepTheirOwnSteps(t *testing.T) {
 }
 
 func TestTransferDuringAnotherHasItsOwnScene(t *testing.T) {
+	// An action of the page has an id, and one of the shell has none.
+	for _, ids := range [][2]string{{"first", "second"}, {"", "second"}, {"first", ""}} {
+		onStage(t, func(s *stage) {
+			// The first transfer waits for a cluster, and is sent while the second runs.
+			endFirst := s.Begin(Action{Pays: true, ID: ids[0]})
+			<-time.After(time.Millisecond)
+			endSecond := s.Begin(Action{Pays: true, ID: ids[1]})
+			s.request(4, trace.Prepare, "second")
+			s.request(1, trace.Prepare, "first")
+			endSecond("")
+			s.request(2, trace.Prepare, "first")
+			endFirst("")
+
+			s.want(1, "PREPARE to [1]; PREPARE to [2]")
+			s.want(2, "PREPARE to [4]")
+		})
+	}
+}
+
+func TestShellResolvesAnEarlierTransferOfThePage(t *testing.T) {
 	onStage(t, func(s *stage) {
-		endFirst := s.Begin(Action{Pays: true})
-		s.request(1, trace.Prepare, "first")
-		endSecond := s.Begin(Action{Pays: true})
-		s.request(4, trace.Prepare, "second")
-		endSecond("")
-		endFirst("")
-		s.want(1, "PREPARE to [1]")
-		s.want(2, "PREPARE to [4]")
+		s.Begin(Action{Pays: true, ID: "x"})("UNKNOWN")
+		end := s.Begin(Action{Pays: true})
+		s.request(1, trace.Inquire, "x")
+		end("")
+
+		s.want(2, "INQUIRE to [1]")
+		require.True(s.t, s.scene(1).Unsent)
 	})
 }
 
@@ -113,6 +132,16 @@ func TestRetriesAreFoldedUnlessTheirResultDiffers(t *testing.T) {
 		}
 		s.record(2, trace.Received, trace.Envelope{Message: trace.PreVote, Peer: 1})
 		s.want(1, "pre-vote? to [2 3] lost [2 3] again; pre-vote? to [2 3] lost [3]")
+	})
+}
+
+func TestCopiesAreOneArrowDespiteAReplyBetweenThem(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.Begin(Action{})("")
+		s.record(1, trace.Sent, trace.Envelope{Message: trace.RequestVote, Peer: 2})
+		s.record(1, trace.Sent, trace.Envelope{Message: trace.PreVote, Peer: 2, Reply: true})
+		s.record(1, trace.Sent, trace.Envelope{Message: trace.RequestVote, Peer: 3})
+		s.want(1, "RequestVote to [2 3] lost [2 3]; pre-vote: yes to [2] lost [2]")
 	})
 }
 

@@ -42,9 +42,16 @@ func (r rivalTerms) add(s Server) {
 	}
 }
 
+// hasLeader reports whether a server's term has a leader.
+func (r rivalTerms) hasLeader(s Server) bool { return r.rank(s) >= 0 }
+
+func (r rivalTerms) rank(s Server) int {
+	return slices.Index(r.led[shownTerm{clusterOf(r.topology, s.Server), s.Term}], s.wholeTerm)
+}
+
 // suffix returns the letter that follows the number of a server's term, or "".
 func (r rivalTerms) suffix(s Server) string {
-	rank := slices.Index(r.led[shownTerm{clusterOf(r.topology, s.Server), s.Term}], s.wholeTerm)
+	rank := r.rank(s)
 	if rank < 1 {
 		return ""
 	}

@@ -59,6 +59,7 @@ func commands() []*command {
 		{name: "Heal", aliases: "mend", help: "remove all network partitions", fault: true},
 		{name: "CrashClient", aliases: "crash-client", args: "POINT [X Y AMT]", help: "kill a coordinator at crash point 1 to 9", fault: true},
 		{name: "CutLeader", aliases: "cut-leader", args: "X Y AMT", help: "cut off the leader of X's cluster just before it gets this transfer", fault: true},
+		{name: "SplitVote", aliases: "split-vote", args: "[C1]", help: "make two servers of C1 campaign in one term, which neither wins", fault: true},
 		{name: "help", aliases: "? h", args: "[COMMAND]", help: "show this list, or one command"},
 		{name: "exit", aliases: "quit q bye", help: "leave the shell"},
 	}

@@ -148,8 +148,8 @@ func TestShellCompletion(t *testing.T) {
 // Every line of every lesson is valid shell syntax.
 func TestLessonsParse(t *testing.T) {
 	dir, err := examples.Files.ReadDir("lessons")
-	if err != nil || len(dir) != 6 {
-		t.Fatalf("%d lessons: %v; want 6 lessons", len(dir), err)
+	if err != nil || len(dir) != 7 {
+		t.Fatalf("%d lessons: %v; want 7 lessons", len(dir), err)
 	}
 	for _, entry := range dir {
 		b, err := examples.Files.ReadFile("lessons/" + entry.Name())

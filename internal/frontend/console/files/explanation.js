@@ -9,6 +9,8 @@ export function explanation() {
     item("When is a log entry committed?", "Each cluster has one shard of the accounts, and keeps one Raft log. Its leader, which is elected for a numbered term, appends an entry and sends it " +
       "to the followers. An entry of the leader's term is committed once two of the three servers have it on disk, and so are all entries before it. " +
       "Until then, a new leader may overwrite it. In the diagram, a server's lane is wide and blue while it acts as a leader."),
+    item("What is a split vote?", "A server has one vote in each term, and a candidate gives it to itself. If two servers become candidates at almost the same time, " +
+      "and the third is away, neither gets a majority. That term has no leader. Election timeouts are random, so one of them usually tries the next term first, and wins."),
     item("When is a transfer committed?", "Within a cluster, a transfer commits with its log entry. Between clusters, the client coordinates two-phase commit: " +
       "PREPARE asks the payer's and the payee's cluster to vote, and the transfer is committed at the moment when both have committed a YES to their logs. " +
       "FINISH only tells them afterwards. Servers sign their votes, so that a client cannot forge one."),

@@ -41,6 +41,11 @@ export class Faults {
     }
   }
 
+  /** @param {string} cluster */
+  splitVoteButton(cluster) {
+    return button("split-vote", "Split vote", () => this.run(`SplitVote ${cluster}`), { "aria-label": `Split vote in ${cluster}` });
+  }
+
   #cutOff() {
     return Object.keys(this.conditions).filter((server) => this.conditions[server] === "cut off");
   }

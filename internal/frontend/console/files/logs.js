@@ -36,7 +36,8 @@ export class Logs {
       const end = Math.max(shownEntries, ...members.map((s) => s.log?.at(-1)?.index ?? 0));
       const majority = members.filter((s) => !s.condition).length > members.length / 2;
       update(this.#place(cluster.name, this.#clusters, "group"), el("b", {}, cluster.name),
-        cluster.last > 0 && el("small", {}, `accounts ${cluster.first}–${cluster.last}`), !majority && dot("no", "no majority"));
+        cluster.last > 0 && el("small", {}, `accounts ${cluster.first}–${cluster.last}`), !majority && dot("no", "no majority"),
+        this.#faults && el("span", "faults", this.#faults.splitVoteButton(cluster.name)));
       for (const replica of members) {
         const entries = (replica.log ?? []).filter((entry) => entry.index > end - shownEntries);
         for (const { term } of entries) terms.add(term);

@@ -21,12 +21,13 @@ export class Player {
   #play = button("play", "Play", () => { this.#toggle(); });
   #position = el("span", "soft");
   #sentence = el("p", { class: "sentence", role: "status" });
+  #fields = el("p", { class: "fields", role: "status" });
   #diagram = el("div", { class: "sequence", tabindex: 0, role: "group", "aria-label": "Sequence diagram" });
   /** The place for the page's own controls. */
   tools = el("span", "tools");
   #controls = el("div", "line",
     button("back", "Back", () => { this.#step(-1); }), button("next", "Next", () => { this.#step(1); }), this.#play, this.#position, this.tools);
-  element = el("section", "card player", this.#controls, this.#sentence, this.#diagram);
+  element = el("section", "card player", this.#controls, this.#sentence, this.#fields, this.#diagram);
   /** The scene's command, and what it reported. */
   output = el("pre", { class: "output", role: "status", hidden: true });
   #money = new Money();
@@ -50,6 +51,7 @@ export class Player {
     this.#onMove = onMove;
     this.state.append(logs.element);
     signal.addEventListener("abort", () => { this.#stop(); });
+    addEventListener("resize", () => { this.#draw(); }, { signal }); // the labels need other rows
     addEventListener("keydown", (event) => { this.#onKey(event); }, { signal });
     this.#diagram.addEventListener("click", ({ target }) => {
       const step = target instanceof Element && target.closest("[data-step]")?.getAttribute("data-step");
@@ -141,6 +143,7 @@ export class Player {
     this.element.classList.toggle("empty", !scene);
     this.#controls.hidden = !scene;
     this.#diagram.hidden = !scene;
+    this.#fields.hidden = !scene?.steps.length;
     this.output.hidden = !scene?.result;
     update(this.output, scene?.result && `> ${scene.title}\n${scene.result}`);
     this.#money.show(scene, this.#current);
@@ -154,7 +157,8 @@ export class Player {
     }
     update(this.#position, step ? `Step ${this.#current} of ${scene.steps.length}, after ${duration(step.at_us)}` : summary(scene));
     update(this.#sentence, step ? [step.sentence, step.repeats !== undefined && ` This happens ${step.repeats + 1} times.`] : invitation(scene, !!servers));
-    update(this.#diagram, scene.steps.length > 0 && sequenceDiagram(scene, clusters, this.#current));
+    update(this.#fields, fieldsOf(step));
+    update(this.#diagram, scene.steps.length > 0 && sequenceDiagram(scene, clusters, this.#current, this.#diagram));
   }
 
   /** @param {number} count of steps */
@@ -168,6 +172,12 @@ export class Player {
  * @param {api.Replica[]} states
  */
 const byServer = (states) => new Map(states.map((s) => [s.server, s]));
+
+/** @param {api.SceneStep | undefined} step */
+function fieldsOf(step) {
+  if (!step?.fields) return "Click a message, or step to it, to see its fields.";
+  return [el("b", {}, step.message), ...step.fields.flatMap(({ name, value }) => [" ", el("span", {}, `${name}: `, el("b", {}, value))])];
+}
 
 /** @param {api.Scene} scene */
 function summary({ steps, heartbeats, shortened }) {

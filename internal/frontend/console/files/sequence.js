@@ -5,7 +5,7 @@ import { el, svg } from "./dom.js";
 const client = 0;
 
 /** Rows shrink until the diagram has this many pixels, which fit a laptop's screen. */
-const fittingHeight = 490;
+const fittingHeight = 470;
 const minRowHeight = 15;
 const maxRowHeight = 24;
 
@@ -14,11 +14,12 @@ const maxRowHeight = 24;
  * @param {api.Scene} scene
  * @param {api.Group[]} clusters
  * @param {number} current the number of the step to highlight, or 0
+ * @param {HTMLElement} box will contain the diagram
  */
-export function sequenceDiagram({ before, steps }, clusters, current) {
+export function sequenceDiagram({ before, steps }, clusters, current, box) {
   const leaders = leadersAfterEach(steps, before);
   const lanes = lanesOf(steps, clusters);
-  const rows = rowsOf(steps, lanes);
+  const rows = rowsOf(steps, lanes, labelWidths(box, lanes.length));
   const rowCount = Math.max(...rows) + 1.5;
   const rowHeight = Math.max(minRowHeight, Math.min(maxRowHeight, Math.floor(fittingHeight / rowCount)));
   /** @param {number} actor */
@@ -85,19 +86,51 @@ function lanesOf(steps, clusters) {
   return groups.flat();
 }
 
+/** @param {api.SceneStep} step */
+const labelOf = ({ label, repeats }) => (repeats ? `${label} ×${repeats + 1}` : label);
+
 /**
- * Returns each step's row. A step shares the row of the one before if their lanes do not overlap.
+ * Returns the position of a step's label: on its server, or halfway to the nearest recipient.
+ * @param {api.SceneStep} step
+ * @param {(actor: number) => number} position
+ */
+function labelPosition({ from, to = [from] }, position) {
+  const start = position(from);
+  const nearest = to.map(position).reduce((a, b) => (Math.abs(a - start) <= Math.abs(b - start) ? a : b));
+  return (start + nearest) / 2;
+}
+
+const ruler = new OffscreenCanvas(1, 1).getContext("2d");
+
+/**
+ * Returns a function that measures a label in lanes. It assumes the bold type of the current step.
+ * @param {HTMLElement} box
+ * @param {number} laneCount
+ */
+function labelWidths(box, laneCount) {
+  const style = getComputedStyle(box);
+  const laneWidth = Math.max(Number(style.getPropertyValue("--lane")), box.clientWidth / laneCount);
+  if (ruler) ruler.font = `700 ${style.fontSize} ${style.fontFamily}`;
+  return (/** @type {string} */ label) => (ruler?.measureText(`${label} `).width ?? 0) / laneWidth;
+}
+
+/**
+ * Returns each step's row. A step shares the row of the one before if neither their lanes nor their
+ * labels overlap.
  * @param {api.SceneStep[]} steps
  * @param {number[]} lanes
+ * @param {(label: string) => number} widthOf
  */
-function rowsOf(steps, lanes) {
+function rowsOf(steps, lanes, widthOf) {
   let row = 0;
   /** @type {{left: number, right: number}[]} */
   let taken = [];
   return steps.map((step) => {
     const columns = actors(step).map((n) => lanes.indexOf(n));
-    const left = columns.length ? Math.min(...columns) : -Infinity;
-    const right = columns.length ? Math.max(...columns) : Infinity;
+    const middle = labelPosition(step, (n) => lanes.indexOf(n));
+    const half = widthOf(labelOf(step)) / 2;
+    const left = columns.length ? Math.min(...columns, middle - half) : -Infinity;
+    const right = columns.length ? Math.max(...columns, middle + half) : Infinity;
     if (taken.some((other) => other.left <= right && left <= other.right)) {
       row++;
       taken = [];
@@ -111,14 +144,14 @@ function rowsOf(steps, lanes) {
  * @param {api.SceneStep} step
  * @param {(actor: number) => number} percent
  */
-function shapes({ style, from, to, lost, label, repeats }, percent) {
+function shapes(step, percent) {
+  const { style, from, to, lost } = step;
   /** @param {number} x */
-  const text = (x) => svg("text", { x: `${x}%`, y: to ? -4 : -1 }, repeats ? `${label} ×${repeats + 1}` : label);
+  const text = (x) => svg("text", { x: `${x}%`, y: to ? -4 : -1 }, labelOf(step));
   if (style === "note") return [text(percent(from))];
   if (!to) return [svg("rect", { y: -12.5, width: "100%", height: 15, rx: 4 }), text(50)];
   const start = percent(from);
-  const nearest = to.map(percent).reduce((a, b) => (Math.abs(a - start) <= Math.abs(b - start) ? a : b));
-  return [text((start + nearest) / 2), svg("circle", { cx: `${start}%`, r: 2.5 }), ...to.flatMap((n) => arrow(start, percent(n), lost?.includes(n) ?? false))];
+  return [text(labelPosition(step, percent)), svg("circle", { cx: `${start}%`, r: 2.5 }), ...to.flatMap((n) => arrow(start, percent(n), lost?.includes(n) ?? false))];
 }
 
 /**
@@ -131,6 +164,7 @@ function arrow(start, end, lost) {
   const back = end > start ? -8 : 8;
   const head = lost ? "M-4 -4L4 4M-4 4L4 -4" : `M0 0L${back} -3V3z`;
   return [
+    svg("line", { class: "target", x1: `${start}%`, x2: `${end}%` }),
     svg("line", { class: lost && "lost", x1: `${start}%`, x2: `${end}%` }),
     svg("svg", { x: `${end}%`, overflow: "visible" }, svg("path", { class: lost && "lost", d: head })),
   ];

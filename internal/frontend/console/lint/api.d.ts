@@ -86,6 +86,8 @@ declare namespace api {
     label: string;
     sentence: string;
     repeats?: number;
+    message?: string;
+    fields?: { name: string; value: string }[];
     changed: Replica[];
     accounts?: SceneAccount[];
   }
