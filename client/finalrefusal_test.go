@@ -120,6 +120,10 @@ var finalRefusals = []struct {
 		s.set(2, AccountPatch{MaxBalance: new(Units(10))})
 		return s.transfer(2, 1), func() { s.set(2, AccountPatch{RemoveMaxBalance: true}) }
 	}},
+	{ReasonConditionFailed, func(s scene) (func() error, func()) {
+		early := Transfer{ID: s.id, From: 11, To: 1, Amount: Units(1), Conditions: []Condition{{Account: 1, Min: "11"}}}
+		return func() error { return errorOf(s.c.Transfer(s.t.Context(), early)) }, s.fund
+	}},
 	{ReasonCancelled, func(s scene) (func() error, func()) {
 		s.must(s.c.Cancel(s.t.Context(), s.id))
 		return s.transfer(2, 1), nil

@@ -9,8 +9,11 @@ import (
 	"raftbank/api"
 )
 
-// setAll gives every field a value of its own, except pointers.
+// setAll gives every field a value of its own, except conditions, which only JSON has.
 func setAll(v reflect.Value, next *int) {
+	if v.Type() == reflect.TypeFor[[]api.Condition]() {
+		return
+	}
 	*next++
 	switch {
 	case v.CanInt():

@@ -71,8 +71,14 @@ func eachFlag(v reflect.Value, visit func(reflect.Value)) {
 // If this fails for a new field, read the comment on Compact.
 func TestCompactAnswersLoseNoField(t *testing.T) {
 	forEachAnswer(t, func(t *testing.T, a compactAnswer) {
-		requireAllSet(t, reflect.ValueOf(a), "answer")
 		requireDecodesAsJSON(t, a)
+
+		// An answer with a field that its layout lacks travels as JSON.
+		if l, ok := a.(*Lookup); ok {
+			l.Conditions = []api.Condition{{Account: 1, Min: "-2", Max: "3"}}
+			requireDecodesAsJSON(t, l)
+		}
+		requireAllSet(t, reflect.ValueOf(a), "answer")
 	})
 }
 

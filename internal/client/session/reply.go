@@ -168,7 +168,7 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	case dropped && e.cluster(votes.awaited) != nil:
 		e.awaitFunds(it, e.awaitedCluster(votes.awaited))
 	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.startTick+e.o.DeadlineTicks:
-		cause, detail := explainDrop(from, votes.diskFull)
+		cause, detail := explainDrop(t, from, votes.diskFull)
 		e.endTransfer(t, &Result{
 			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: from, Cause: cause, Detail: detail,
 		})
@@ -184,11 +184,15 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 
 // explainDrop says why a shard has dropped a transfer. A full disk has the same cause as when it
 // makes the shard refuse a whole request.
-func explainDrop(from shard.ID, diskFull string) (route.Cause, string) {
+func explainDrop(t *transfer, from shard.ID, diskFull string) (route.Cause, string) {
 	if diskFull != "" {
 		return route.CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", from, diskFull)
 	}
-	return route.CauseOther, fmt.Sprintf("%s cannot tell whether the funds are sufficient: another cluster has not reported the outcome of pending transfers on the account", from)
+	question := "the funds are sufficient"
+	if t.coord.Operation().Conditions() != nil {
+		question = "the conditions hold and the funds are sufficient"
+	}
+	return route.CauseOther, fmt.Sprintf("%s cannot tell whether %s: another cluster has not reported the outcome of pending transfers on the account", from, question)
 }
 
 // awaitFunds handles a transfer whose funds depend on an outcome from a silent cluster. Its own shard
