@@ -11,8 +11,8 @@
 // responses to test the example's retries, and plays a later version with new fields and values.
 // Schemathesis then sends generated requests, and compares the responses with the document.
 //
-// Further tests run the examples that use the Python SDK. Those of examples/books and
-// examples/importer compare their figures with hledger's, and so need hledger.
+// Further tests run the examples that use the Python SDK. Those of examples/books,
+// examples/importer and examples/lending compare their figures with hledger's, and so need hledger.
 //
 // TestSDKScenarios runs the table in scenarios_test.go through sdk/python and sdk/typescript. The
 // drivers in testdata/sdk only make the calls, faults_test.go is the proxy, and oracle_test.go
