@@ -33,6 +33,7 @@ var guidePages = []string{
 	"guide/retries.md",
 	"guide/holds.md",
 	"guide/refunds.md",
+	"guide/conditions.md",
 	"guide/clients.md",
 	"guide/go.md",
 	"guide/search.md",

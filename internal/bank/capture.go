@@ -18,6 +18,7 @@ type CaptureOrder struct {
 	Parts       []Part // further parts, such as a fee
 	ReleaseRest bool
 	Note        client.Note
+	Conditions  []Condition
 	// EffectiveDate is as in Terms.
 	EffectiveDate string
 	// Force is as in client.Capture. It requires Hold.From and To.
@@ -76,12 +77,12 @@ func (b *Bank) forceCapture(ctx context.Context, who Caller, o *CaptureOrder) (P
 	}
 	parts := slices.Concat([]Part{{From: o.Hold.From, To: o.To, Amount: o.Amount}}, o.Parts)
 	var resolved [1]client.Transfer
-	if err := b.resolve(ctx, who, []Order{{ID: o.ID, Parts: parts, Note: o.Note}}, resolved[:]); err != nil {
+	if err := b.resolve(ctx, who, []Order{{ID: o.ID, Parts: parts, Note: o.Note, Conditions: o.Conditions}}, resolved[:]); err != nil {
 		return b.unsent(ctx, o.ID, err, parts...)
 	}
 	t := &resolved[0]
 	return b.sendCapture(ctx, who, o, client.Capture{ID: t.ID, Hold: hold.Key, From: t.From, To: t.To, Amount: t.Amount, And: t.And,
-		Note: t.Note, EffectiveDate: o.EffectiveDate, Force: true, ReleaseRest: o.ReleaseRest})
+		Note: t.Note, Conditions: t.Conditions, EffectiveDate: o.EffectiveDate, Force: true, ReleaseRest: o.ReleaseRest})
 }
 
 // sendCapture carries out the capture that an order has been converted to.
@@ -125,6 +126,9 @@ func (b *Bank) captureOf(ctx context.Context, who Caller, o *CaptureOrder, info 
 		if err := b.mayPay(ctx, who, q.To); err != nil {
 			return q, err
 		}
+	}
+	if q.Conditions, err = b.resolveConditions(ctx, who, o.Conditions); err != nil {
+		return q, err
 	}
 	q.Amount, err = o.Amount.in(client.Currency(info.Currency))
 	for i := 0; err == nil && i < len(o.Parts); i++ {

@@ -25,6 +25,7 @@
 // # Where to find things
 //
 //   - Deciding from which accounts a token may pay: mayPay in caller.go.
+//   - Deciding which balances a token may name in a condition: resolveConditions in conditions.go.
 //   - Telling a caller's id from a key when it cancels: idToCancel in gateway.go.
 //   - Using up the id of a request whose account or hold is missing: refuse in pay.go.
 package bank

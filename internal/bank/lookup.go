@@ -39,6 +39,10 @@ func (b *Bank) Payment(ctx context.Context, who Caller, id string) (Payment, err
 	found := client.FoundTransfer{Key: t.Key, Outcome: t.Outcome, CommittedAt: t.CommittedAt, Parts: t.Parts, Note: t.Note}
 	p := seenAs(who, &found, storedDetails(t.Note, t.Terms), b.names(ctx, t.Parts))
 	p.ID, p.Reason, p.Hold, p.RefundOf, p.Steps = id, t.Reason, t.Hold, t.RefundOf, stepsOf(t.Shards)
+	p.Conditions = b.namedConditions(ctx, t.Conditions)
+	if t.FailedCondition != 0 {
+		p.ReasonAccount = b.name(ctx, t.FailedCondition)
+	}
 	roles := roleFinder{client: b.client}
 	p.Summary = summarize(who, &p, roles.of(ctx, p.Parts))
 	if canHaveRefunds(t.Outcome, t.RefundOf) {

@@ -88,6 +88,9 @@ func planRounds(ts []client.Transfer, capped map[client.Account]bool) (rounds, w
 	waitsFor, roundOf := make([][]int, len(ts)), make([]int, len(ts))
 	for i := range ts {
 		parts = appendParts(parts[:0], &ts[i])
+		for _, c := range ts[i].Conditions {
+			parts = append(parts, client.Part{From: c.Account}) // it depends on that balance as on a payer's
+		}
 		waitsFor[i] = sequence.Add(parts...)
 		for _, earlier := range waitsFor[i] {
 			roundOf[i] = max(roundOf[i], roundOf[earlier]+1)

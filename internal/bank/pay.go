@@ -13,6 +13,7 @@ type Order struct {
 	Parts []Part
 	Note  client.Note
 	Terms
+	Conditions []Condition
 	// Offline reports a transfer that is impossible in itself, or by this client's configuration, as
 	// refused even if the bank does not say whether its id has been used.
 	Offline bool
@@ -98,6 +99,9 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 				t.And = append(t.And, p)
 			}
 			found = found[2:]
+		}
+		if ts[i].Conditions, err = b.resolveConditions(ctx, who, orders[i].Conditions); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -26,11 +26,13 @@ type Payment struct {
 	Steps       []Step `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
 	TextDiffers bool   `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. Unless the result has a conflict, the request succeeded: do not send it again under a new id."`
 
+	Conditions []StoredCondition `json:"conditions,omitempty" doc:"The conditions with which the transfer was sent. Returned only by GET, and to a token with an owner only if they are on its accounts."`
+
 	CompanyAmounts     []client.Amount `json:"company_amounts,omitempty" doc:"With not_refunded: this refund's share of those parts, and 0 for the payment's other parts. Absent if none is due. To refund it, send it as amounts under a new id. Do not send the first amount again with company_parts, which would refund the customer twice."`
 	DatedBeforePayment string          `json:"dated_before_payment,omitempty" format:"date" doc:"A warning in the response to a refund whose effective date is before the day on which its payment counts. The value is that day. The refund has committed."`
 
 	RefusedAt     time.Time `json:"refused_at,omitzero" doc:"When the transfer was declined. Returned only by a search for declined transfers."`
-	ReasonAccount string    `json:"reason_account,omitempty" doc:"With refused_at: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it."`
+	ReasonAccount string    `json:"reason_account,omitempty" doc:"With refused_at, and in a lookup with condition_failed: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it."`
 	Available     string    `json:"available,omitempty" doc:"With refused_at and insufficient_funds: what reason_account had available then. It is absent if the token may not read that account."`
 
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`

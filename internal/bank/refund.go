@@ -23,6 +23,7 @@ type RefundOrder struct {
 	Amounts []Amount
 	Note    client.Note
 	Terms
+	Conditions   []Condition
 	CompanyParts *bool // nil if the caller has not chosen
 }
 
@@ -114,6 +115,9 @@ func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q clie
 		if err != nil {
 			return q, err
 		}
+	}
+	if q.Conditions, err = b.resolveConditions(ctx, who, o.Conditions); err != nil {
+		return q, err
 	}
 	paid, err := b.currenciesFor(ctx, who, o, q.From)
 	if err != nil {

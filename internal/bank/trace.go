@@ -27,6 +27,8 @@ type Trace struct {
 	SentID  string // see Caller.VisibleSentID
 
 	Refunds Refunds
+
+	Conditions []StoredCondition
 }
 
 // Trace asks the leaders and all servers about a key. It is not for callers with an owner.
@@ -46,6 +48,7 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 	t.Details = storedDetails(client.ParseNote(r.Text), r.Terms)
 	t.SentID = who.VisibleSentID(&note, key.String())
 	t.Parts = b.namedParts(ctx, r.Parts)
+	t.Conditions = b.namedConditions(ctx, r.Conditions)
 	if t.Parts == nil {
 		t.Parts = []Part{b.loggedPart(ctx, r, &t.Logs)}
 	}

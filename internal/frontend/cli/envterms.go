@@ -27,7 +27,7 @@ var oneTimeFlags = []string{"again", "bank", "clear-metadata", "earlier-ids", "f
 
 // oneTimeTerms describe a single payment or file of the payingCommands. A forgotten RAFTBANK_ID, for
 // example, would turn every later payment into a retry of the first.
-var oneTimeTerms = []string{"id", "batch", "effective-date", "company-parts", "release-rest", "total", "up-to"}
+var oneTimeTerms = []string{"id", "batch", "effective-date", "company-parts", "condition", "release-rest", "total", "up-to"}
 
 // oneTimeChanges say what a command changes or erases. Their variables are meant for the commands
 // that have a filter or a default of the same name.

@@ -206,6 +206,7 @@ func readLine(who bank.Caller, text []byte) (o bank.Order, err error) {
 		return o, errors.New(p.Detail)
 	}
 	o = bank.Order{Parts: l.Parts, Note: noteOf(l.Reference, l.Date, l.Metadata), Terms: bank.Terms{EffectiveDate: l.EffectiveDate, Overdraw: l.Overdraw, Forced: l.Force}}
+	o.Conditions = l.Conditions
 	if o.ID, err = who.TransferID(l.ID); err != nil {
 		return o, err
 	}

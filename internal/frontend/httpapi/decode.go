@@ -23,6 +23,8 @@ type order struct {
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$" doc:"The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves."`
 	Metadata  map[string]string `json:"metadata,omitempty" doc:"Your own string keys and values. The id, reference, date and metadata together may take up to 1,024 bytes as JSON."`
 
+	Conditions []bank.Condition `json:"conditions,omitempty" maxItems:"4"`
+
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Force         bool   `json:"force,omitempty"`
@@ -36,6 +38,8 @@ type line struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
+
+	Conditions []bank.Condition `json:"conditions,omitempty" maxItems:"4"`
 
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
@@ -61,7 +65,9 @@ func checkCounts(text []byte) error {
 			return nil
 		}
 		switch kind, length := d.StackIndex(d.StackDepth()); {
-		case kind == '[' && length > client.MaxParts: // every array of a payment has one item for each part
+		case kind == '[' && length > client.MaxParts && d.StackPointer().Parent() == "/conditions":
+			return fmt.Errorf("conditions: a payment can have at most %d, but this one has more", client.MaxConditions)
+		case kind == '[' && length > client.MaxParts: // the other arrays of a payment have one item for each part
 			return fmt.Errorf("parts: a transfer can have at most %d parts, but this one has more", client.MaxParts)
 		case kind == '{' && length > 2*maxMembers: // names and values count separately
 			return fmt.Errorf("an object has more than %d fields; id, reference, date and metadata may take %d bytes together", maxMembers, client.MaxNote)
@@ -105,6 +111,8 @@ func explain(err error) error {
 			at = at[:strings.LastIndexByte(at, '/')]
 		case wrong.GoType == reflect.TypeFor[time.Time]():
 			err = errors.New(mustBeTime)
+		case wrong.GoType == reflect.TypeFor[bank.Bound]():
+			err = errors.New(`must be a whole number of minor units in quotes, such as "1250" or "-1250"`)
 		case wrong.Err != nil:
 			err = wrong.Err
 		default:

@@ -93,6 +93,9 @@ var fieldRules = map[string]fieldRule{
 	"effective_date":      {doc: "The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts.", pattern: dateForm},
 	"overdraw":            {doc: "If true, the payer's funds are not checked, as for a chargeback. Setting it requires the right accounts."},
 	"force":               {doc: "If true, funds, freezes and maximum balances are not checked, as for a card clearing. Setting it requires the right accounts."},
+	"conditions":          {doc: "Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all."},
+	"min":                 {doc: "The lowest balance, in minor units. It may be negative.", pattern: signedForm},
+	"max":                 {doc: "The highest balance, in minor units. It may be negative.", pattern: signedForm},
 	"actor":               {doc: "Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment."},
 	"forced":              {doc: "True if it was sent with force, which skips the checks of funds, freezes and maximum balances."},
 	"reason":              {values: abortReasons},
@@ -107,6 +110,7 @@ var fieldRules = map[string]fieldRule{
 	"totals":              {doc: "The totals by currency."},
 	"unfinished":          {doc: "How many cross-cluster transfers were in progress at the time of the audit. The totals include them."},
 
+	"Condition.account":    {pattern: accountForm},
 	"RefundRequest.amount": {pattern: `^([1-9][0-9]*|all)$`},
 	"Money.amount":         {doc: "The amount in minor units.", pattern: unsignedForm},
 	"TransferPart.amount":  {pattern: `^([1-9][0-9]*|all)$`},

@@ -38,6 +38,8 @@ type captureOrder struct {
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 
+	Conditions []bank.Condition `json:"conditions,omitempty" maxItems:"4"`
+
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Force         bool   `json:"force,omitempty" doc:"If true, the amount is paid like a forced transfer, even if the hold is too small, has ended or does not exist. It requires from, to and the right accounts, and allows 14 additional parts."`
 	From          string `json:"from,omitempty" minLength:"1" maxLength:"64" doc:"The payer's account, in place of the query parameter."`
@@ -138,7 +140,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 }) (*body[bank.Payment], error) {
 	who, b := callerOf(ctx), &in.Body
 	o := bank.CaptureOrder{To: b.To, Amount: bank.Amount{Units: b.Amount}, Parts: b.Parts, ReleaseRest: b.Release, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		EffectiveDate: b.EffectiveDate, Force: b.Force}
+		Conditions: b.Conditions, EffectiveDate: b.EffectiveDate, Force: b.Force}
 	var err error
 	if o.ID, err = validID(who.TransferID(in.Capture)); err == nil && b.Amount.IsZero() {
 		err = invalid("a capture requires a positive amount")

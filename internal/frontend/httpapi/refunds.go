@@ -22,6 +22,8 @@ type refundOrder struct {
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 
+	Conditions []bank.Condition `json:"conditions,omitempty" maxItems:"4"`
+
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Force         bool   `json:"force,omitempty"`
@@ -64,7 +66,7 @@ func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[bank.Paym
 func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) {
 	b := &in.Body
 	o = bank.RefundOrder{Payment: in.ID, From: in.From, Amount: bank.Amount{All: b.All}, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}, CompanyParts: b.CompanyParts}
+		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}, Conditions: b.Conditions, CompanyParts: b.CompanyParts}
 	if _, err = validID(who.TransferID(in.ID)); err == nil {
 		o.ID, err = validID(who.TransferID(in.Refund))
 	}

@@ -102,6 +102,7 @@ func logOrders(ctx context.Context, orders []bank.Order) {
 		d.Key("id", o.ID.Key)
 		d.parts("parts", o.Parts)
 		d.terms(o.EffectiveDate, o.Overdraw, o.Forced)
+		d.conditions(o.Conditions)
 		d.End()
 	}
 }
@@ -122,6 +123,7 @@ func (d details) export(format string, query url.Values) {
 func (b *order) describe(d details) {
 	d.parts("parts", b.Parts)
 	d.terms(b.EffectiveDate, b.Overdraw, b.Force)
+	d.conditions(b.Conditions)
 }
 
 func (b *holdOrder) describe(d details) {
@@ -136,6 +138,7 @@ func (b *captureOrder) describe(d details) {
 	d.parts("parts", b.Parts)
 	d.Flag("release_rest", b.Release)
 	d.terms(b.EffectiveDate, false, b.Force)
+	d.conditions(b.Conditions)
 }
 
 func (b *adjustmentOrder) describe(d details) {
@@ -159,6 +162,7 @@ func (b *refundOrder) describe(d details) {
 	d.Flag("all", b.All)
 	d.Flag("company_parts", b.CompanyParts != nil && *b.CompanyParts)
 	d.terms(b.EffectiveDate, b.Overdraw, b.Force)
+	d.conditions(b.Conditions)
 }
 
 func (b *opening) describe(d details) {
@@ -248,6 +252,21 @@ func (d details) terms(effectiveDate string, overdraw, force bool) {
 	d.Text("effective_date", subject(effectiveDate))
 	d.Flag("overdraw", overdraw)
 	d.Flag("force", force)
+}
+
+func (d details) conditions(conditions []bank.Condition) {
+	if len(conditions) == 0 {
+		return
+	}
+	d.BeginList("conditions")
+	for _, c := range conditions[:min(len(conditions), client.MaxConditions)] {
+		d.Begin()
+		d.Text("account", subject(c.Account))
+		d.Text("min", word(string(c.Min)))
+		d.Text("max", word(string(c.Max)))
+		d.End()
+	}
+	d.EndList()
 }
 
 // metadata logs only the fact that metadata changes. Even its keys are left out, because they can

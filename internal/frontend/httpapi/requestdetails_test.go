@@ -32,6 +32,7 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 		{"PUT /v1/transfers/secret-1", orderOf("ann:eur bob:eur 60", "ann:eur @fees 7"), keyOf("secret-1") + " " + parties + ",amount:60 to:@fees,amount:7"},
 		{"PUT /v1/transfers/t2", `{"parts":[{"from":"a secret","to":"bob:eur","amount":"1"}]}`, "refused to:bob:eur"},
 		{"PUT /v1/transfers/t3", orderOf("carl:eur dora:eur all"), "amount:all amount:3000"},
+		{"PUT /v1/transfers/t5", onlyIf(orderOf("ann:eur bob:eur 1"), "bob:eur -5 _"), "conditions:[{account:bob:eur,min:-5}]"},
 		{"POST /v1/batches", deposit("b1", "1") + deposit("b2", "99999900"), keyOf("b2") + ",parts:[{from:@world,to:bob:eur,amount:99999900}]"},
 		{"PUT /v1/transfers/secret-1/refunds/r", `{"all":true,` + note + `}`, keyOf("r") + " from:bob:eur,to:ann:eur,amount:60 from:@fees"},
 		{"DELETE /v1/transfers/t4", "", keyOf("t4")},

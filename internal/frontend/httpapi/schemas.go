@@ -39,6 +39,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[bank.Statement]():         {"StatementPage", "A page of an account's statement."},
 	reflect.TypeFor[order]():                  {"TransferRequest", "A transfer to send."},
 	reflect.TypeFor[bank.Part]():              {"TransferPart", "One movement of money within a transfer."},
+	reflect.TypeFor[bank.Condition]():         {"Condition", "Bounds on an account's balance just before a payment. It needs min or max. Equal bounds require that balance."},
+	reflect.TypeFor[bank.StoredCondition]():   {"StoredCondition", "A condition with which a payment was sent."},
 	reflect.TypeFor[transferAnswer]():         {"Transfer", "A transfer and its outcome."},
 	reflect.TypeFor[bank.OtherPayment]():      {"OtherPayment", "A further payment under an ambiguous id."},
 	reflect.TypeFor[client.Money]():           {"Money", "An amount in minor units of a currency."},

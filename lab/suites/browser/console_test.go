@@ -28,7 +28,7 @@ func TestConsole(t *testing.T) {
 		}{
 			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares},
 			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"maximum balance", testMaxBalance}, {"support", testSupport},
-			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce},
+			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce}, {"conditions", testConditions},
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"payment list", testPaymentList}, {"mistyped name", testMistypedName},

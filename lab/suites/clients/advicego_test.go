@@ -19,6 +19,7 @@ type goFields struct {
 		From, To string
 		Amount   client.Amount
 	}
+	Conditions       []struct{ Account, Min, Max string }
 	From, To         string
 	Amount, Increase client.Amount
 	All              bool
@@ -110,6 +111,9 @@ func transferInGo(t *testing.T, c *client.Client, q adviceRequest, f *goFields) 
 	}
 	transfer := client.Transfer{From: parts[0].From, To: parts[0].To, Amount: parts[0].Amount, And: parts[1:],
 		Note: client.Note{Reference: f.Reference, Date: f.Date}, EffectiveDate: f.EffectiveDate}
+	for _, named := range f.Conditions {
+		transfer.Conditions = append(transfer.Conditions, client.Condition{Account: findAccount(t, c, named.Account), Min: named.Min, Max: named.Max})
+	}
 	require.NoError(t, client.SetID(&transfer, q.id))
 	if !q.inBatch {
 		_, err := c.Transfer(t.Context(), transfer)

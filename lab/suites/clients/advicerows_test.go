@@ -101,6 +101,8 @@ var adviceRows = []adviceRow{
 		then: []string{`PATCH accounts/2 {"version":1,"state":"open"}`}},
 	{code: "max_balance", given: []string{`PATCH accounts/2 {"version":0,"max_balance":"10"}`},
 		then: []string{`PATCH accounts/2 {"version":1,"max_balance":"none"}`}},
+	{code: "condition_failed", call: `transfer $ {"conditions":[{"account":"2","min":"11n"}],` + partsOf("1 2 1") + `}`,
+		then: []string{paid("fund", "@world 2 1")}},
 	{code: "same_account", call: transferOf("1 1 1"), corrected: payOne},
 	{code: "bad_amount", call: transferOf("1 2 79228162514264337593543950336"), corrected: payOne},
 	{code: "bad_currency", given: []string{`PUT accounts/ana:usd {"currency":"USD"}`}, call: transferOf("1 ana:usd 1"), corrected: payOne},

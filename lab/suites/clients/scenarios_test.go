@@ -59,7 +59,7 @@ const (
 
 // scenarios is the table that every SDK runs.
 func scenarios() []scenario {
-	return slices.Concat(lostResponses(), proxyFailures(), foreignResponses(), refusals(), changesBetweenCopies(),
+	return slices.Concat(lostResponses(), proxyFailures(), foreignResponses(), refusals(), conditions(), changesBetweenCopies(),
 		batches(), values(), lists(), amountSearches(), certificates())
 }
 
@@ -251,6 +251,32 @@ func refusals() []scenario {
 		{name: "an adjustment whose hold never arrives is unknown", call: adjust, expires: true,
 			want: unknown, requests: 1, state: `accounts/$a:eur {"held":"0"}`},
 	}
+}
+
+// conditions are payments that depend on the balance of $a:eur, which payment makes -100.
+func conditions() []scenario {
+	const (
+		release  = "416ee98" // its SDKs have no conditions
+		holds    = `"conditions":[{"account":"$a:eur","min":"-100n","max":"-100n"}]`
+		fails    = `"conditions":[{"account":"$a:eur","min":"0n"}]`
+		refused  = `{"error":"refused","problem":{"code":"condition_failed","account":"$a:eur"}}`
+		transfer = `transfer $t {` + parts + `,`
+	)
+	all := []scenario{
+		{name: "a retry does not check its condition again", call: transfer + holds + `}`, faults: []fault{drop, pass},
+			want: committed, requests: 2, state: paidTwo},
+		{name: "a failed condition is a refusal", call: transfer + fails + `}`, want: refused, requests: 1, state: paidOnce},
+		{name: "a capture has conditions", given: []string{hold}, call: `capture $h $t {"amount":"1n",` + fails + `}`,
+			want: refused, requests: 1, state: paidOnce},
+		{name: "a refund has conditions", call: `refund $p $t {"amount":"1n",` + fails + `}`, want: refused, requests: 1, state: paidOnce},
+		{name: "stored bounds are integers", given: []string{`PUT transfers/$t {` + parts + `,` + holds + `}`}, call: `getTransfer $t`,
+			want: `{"result":{` + holds + `}}`, requests: 1, state: paidTwo},
+	}
+	for i := range all {
+		all[i].given = append([]string{payment}, all[i].given...)
+		all[i].after = release
+	}
+	return all
 }
 
 // changesBetweenCopies are writes that are applied, and whose retries find the bank changed.

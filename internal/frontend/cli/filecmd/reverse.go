@@ -59,7 +59,7 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 	cmd.Example = "  raftbank reverse order-4712:1 --id order-4712:undo\n  raftbank reverse top-up-88 --overdraw --id chargeback-88\n" +
 		"  raftbank reverse --file payroll.xlsx --dry-run\n" +
 		"  raftbank reverse --file payroll.xlsx --batch may --reference \"paid in error\""
-	o.AddTo(cmd)
+	o.AddTo(a, cmd)
 	cmd.Flag("from").Usage += ". With --file, the account that paid every line"
 
 	fileFlags := pflag.NewFlagSet("file", pflag.ContinueOnError)
@@ -78,6 +78,8 @@ func NewReverseCmd(a *app.App) *cobra.Command {
 			return errors.New("give either PAYMENT or --file, not both")
 		case f.File != "" && cmd.Flag("id").Changed:
 			return errors.New("--id cannot be used with --file, which is safe to repeat without one")
+		case f.File != "" && cmd.Flag("condition").Changed:
+			return errors.New("--condition cannot be used with --file")
 		}
 		err = atMostOne(cmd, args)
 		fileFlags.VisitAll(func(flag *pflag.Flag) {

@@ -150,6 +150,9 @@ func recordTable(a *app.App, w io.Writer, v transferRecord) {
 		if terms := termsText(v.EffectiveDate, v.Overdraw, v.Forced); terms != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", terms)
 		}
+		for _, c := range v.trace.Conditions {
+			_, _ = fmt.Fprintf(w, "  %s\n", conditionText(a, c))
+		}
 		if v.Hold != "" {
 			_, _ = fmt.Fprintf(w, "  paid out of hold %s\n", v.Hold)
 		}

@@ -64,6 +64,7 @@ func NewHoldCmd(a *app.App) *cobra.Command {
 			"parts take effect, or none does.\n\n"+
 			"With --force, the amount is paid even if the hold is too small, has ended or does not exist, so --from and ACCOUNT "+
 			"are required. --release-rest then also cancels a hold that has not been placed yet.\n\n"+
+			conditionsHelp+
 			"Exit codes are the same as for \"raftbank transfer\". With --release-rest, exit code 5 can also mean that "+
 			"the capture committed but the release failed. In that case, do not capture again: run \"raftbank hold "+
 			"release ID\".",
@@ -90,6 +91,7 @@ func NewHoldCmd(a *app.App) *cobra.Command {
 	effectiveDateFlag(capture.Flags(), &o.effectiveDate)
 	payerFlag(capture, &o.payer)
 	forceFlag(capture.Flags(), &o.force)
+	addConditionFlag(a, capture.Flags(), &o.conditions)
 
 	var payer string
 	release := a.NewCommand("release ID", "End a hold and make the remainder available again",
@@ -124,6 +126,7 @@ func NewHoldCmd(a *app.App) *cobra.Command {
 
 // captureOptions are the flags of "hold capture".
 type captureOptions struct {
+	conditions    []bank.Condition
 	id            string
 	payer         string
 	release       bool
@@ -242,6 +245,7 @@ func captureHold(ctx context.Context, a *app.App, args []string, o captureOption
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
 	parts := typedParts(a, args[also:], "", "a currency, so send it separately with raftbank transfer --currency")
 	q := bank.CaptureOrder{Amount: typedAmount(a, args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate, Force: o.force}
+	q.Conditions = o.conditions
 	if also > 2 {
 		q.To = args[2]
 	}

@@ -26,9 +26,9 @@ import (
 )
 
 // isSimple reports whether a transfer can be sent without any lookup: it has one part, between
-// founding accounts, in whole units, with no text or terms.
+// founding accounts, in whole units, with no text, terms or conditions.
 func isSimple(a *app.App, t *transferArgs) bool {
-	if t.Terms != (bank.Terms{}) || !a.WholeUnits() {
+	if t.Terms != (bank.Terms{}) || t.Conditions != nil || !a.WholeUnits() {
 		return false
 	}
 	for _, word := range []string{t.From, t.To} {
@@ -70,7 +70,7 @@ func runPayment(ctx context.Context, a *app.App, t transferArgs) error {
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	parts := typedParts(a, append([]string{"+", t.From, t.To, t.Amount}, t.Also...), client.Currency(t.Currency), "--currency, for example --currency EUR")
-	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Parts: parts}
+	o := bank.Order{ID: id, Note: t.Note, Terms: t.Terms, Conditions: t.Conditions, Parts: parts}
 	o.Offline = !slices.ContainsFunc(o.Parts, func(p bank.Part) bool { return shard.IsName(p.From) || shard.IsName(p.To) })
 	c, done, err := a.Open(clienthook.Hook{CrashPoint: t.CrashPoint, Crash: platform.KillSelf})
 	if err != nil {

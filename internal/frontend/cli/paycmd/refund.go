@@ -28,18 +28,20 @@ type RefundOptions struct {
 	Terms     bank.Terms
 	total     bool // --total, which reverse does not have
 
+	conditions       []bank.Condition
 	companyParts     bool
 	companyPartsFlag *pflag.Flag
 }
 
 // AddTo defines the options as flags of a command.
-func (o *RefundOptions) AddTo(cmd *cobra.Command) {
+func (o *RefundOptions) AddTo(a *app.App, cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.id, "id", "", "`ID` of the refund; reuse it to retry safely (default: a generated id)")
 	cmd.Flags().StringVar(&o.Payer, "from", "", "the payer's `ACCOUNT`, or the payee's if a company account paid; needed only if several payments have the id")
 	cmd.Flags().BoolVar(&o.companyParts, "company-parts", false, "also pay back the parts between two company accounts; --company-parts=false leaves them")
 	o.companyPartsFlag = cmd.Flag("company-parts")
 	noteFlags(cmd.Flags(), &o.Note)
 	termsFlags(cmd.Flags(), &o.Terms)
+	addConditionFlag(a, cmd.Flags(), &o.conditions)
 }
 
 // NewRefundCmd builds the command refund.
@@ -56,6 +58,7 @@ func NewRefundCmd(a *app.App) *cobra.Command {
 			"that is not refunded. A payment in several currencies can only be refunded whole. "+
 			"If the payment has parts between two company accounts beside others, choose with --company-parts or --company-parts=false whether they go back too. "+
 			"If your token may not refund them, they stay.\n\n"+
+			conditionsHelp+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\".",
@@ -73,14 +76,14 @@ func NewRefundCmd(a *app.App) *cobra.Command {
 	cmd.Example = "  raftbank refund order-4711:1 12.50 --id refund-1 --reference \"damaged book\"\n" +
 		"  # the shop refunds, and the fee is kept\n  raftbank refund order-4711:1 12.50 0\n" +
 		"  # a customer and a platform's coupon paid together\n  raftbank refund order-4713:1 10 --total"
-	o.AddTo(cmd)
+	o.AddTo(a, cmd)
 	cmd.Flags().BoolVar(&o.total, "total", false, "AMT is what all owners who paid get back together")
 	return cmd
 }
 
 // RunRefund carries out one refund and prints its outcome.
 func RunRefund(ctx context.Context, a *app.App, payment string, amounts []string, o RefundOptions) error {
-	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.Payer, Note: o.Note, Terms: o.Terms}
+	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.Payer, Note: o.Note, Terms: o.Terms, Conditions: o.conditions}
 	if o.companyPartsFlag.Changed {
 		q.CompanyParts = &o.companyParts
 	}

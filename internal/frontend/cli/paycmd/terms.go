@@ -53,6 +53,8 @@ func termsHint(r *client.Result) string {
 		return periodLockedHint(r.Transfer.EffectiveDate)
 	case r.Reason == client.ReasonInsufficientFunds && !r.RefundOf.IsZero():
 		return "to refund even without sufficient funds, repeat it with a new --id and --overdraw, which needs the right accounts"
+	case r.Reason == client.ReasonConditionFailed:
+		return "read the balances again, and if the payment is still due, send it with a new --id"
 	}
 	return ""
 }

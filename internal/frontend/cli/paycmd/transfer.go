@@ -35,6 +35,7 @@ type transferArgs struct {
 	Currency         string   // needed if no customer account determines it
 	Note             client.Note
 	Terms            bank.Terms
+	Conditions       []bank.Condition
 	CrashPoint       int // hidden: kill this process at a crash point of docs/internals/protocol/invariants.md
 }
 
@@ -50,6 +51,7 @@ func NewTransferCmd(a *app.App) *cobra.Command {
 			"A transfer can have up to 16 parts, separated by +. Either all parts take effect or none does. Use this "+
 			"to charge a fee, or to exchange currencies through @fx. The accounts can be on any number of "+
 			"clusters.\n\n"+
+			conditionsHelp+
 			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
 			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
 			"Make none after the reason \"cancelled\", because it would undo the cancellation. "+
@@ -98,11 +100,13 @@ func NewTransferCmd(a *app.App) *cobra.Command {
 		"  raftbank transfer alice:eur shop:eur 12.50 + shop:eur \"@fees\" 0.25\n" +
 		"  raftbank transfer alice:eur \"@world\" all --id payout-7\n" +
 		"  raftbank transfer alice:eur \"@revenue\" 80.00 --effective-date 2026-11-30\n" +
+		"  raftbank transfer alice:eur loan-7:principal 25.00 --condition loan-7:fees=0\n" +
 		"  raftbank transfer alice:eur \"@fx\" 10.00 + \"@fx\" alice:usd 11.00"
 	cmd.Flags().StringVar(&t.ID, "id", "", "`ID` of the transfer: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
 	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are company accounts")
 	noteFlags(cmd.Flags(), &t.Note)
 	termsFlags(cmd.Flags(), &t.Terms)
+	addConditionFlag(a, cmd.Flags(), &t.Conditions)
 	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/internals/protocol/invariants.md")
 	_ = cmd.Flags().MarkHidden("crash-point") // the flag exists, so this cannot fail
 	return cmd

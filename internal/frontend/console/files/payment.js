@@ -157,7 +157,9 @@ function sentence({ hold, payments, refunds, sums, partial }) {
   }
   if (first?.status === "aborted") {
     const parties = payers && ` from ${payers} to ${payees}`; // a cancelled transfer may have no parts
-    return [dot("no", "Refused"), `: ${reasonText(first.reason)}${fundsThen(first)}. No money was moved${parties}.`];
+    const failed = first.reason === "condition_failed" && first.reason_account;
+    const why = failed ? `the balance of ${failed} did not meet a condition` : reasonText(first.reason);
+    return [dot("no", "Refused"), `: ${why}${fundsThen(first)}. No money was moved${parties}.`];
   }
   if (first?.status === "in-doubt") return [dot("warn", "In doubt"), ": not every cluster has voted yet. The money is set aside until they have."];
   if (exchange) return `${payers} exchanged ${moneyIn(amount, currency)}${back}.`;
@@ -190,7 +192,8 @@ function storyCard({ hold, payments, partial, gap }, steps) {
     const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
     const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
     const marks = [transfer.status !== "committed" && stateMark(transfer), " ", termsMark(transfer)];
-    const element = item(kind, [title, [...marks, describeParts(transfer), byActor(transfer.actor), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
+    const notes = [transfer.effective_date && el("span", "each", effectiveNote(transfer)), ...(transfer.conditions ?? []).map(conditionNote)];
+    const element = item(kind, [title, [...marks, describeParts(transfer), byActor(transfer.actor), ...notes]],
       [transfer.refund_of ? -BigInt(amount) : amount, currency], transfer.committed_at);
     return { time: transfer.committed_at ?? "9999", element };
   });
@@ -226,6 +229,13 @@ function describeParts({ parts: all, refund_of, summary }) {
     if (isPayeesFee(p, parts, summary)) return refund_of ? `${amount} of the fee returned` : `fee ${amount}`;
     return `${amount} ${p[side] !== parts[0][side] ? `${from} ${to}` : refund_of ? from : to}`;
   }).join(", ");
+}
+
+/** @param {api.Condition} condition */
+function conditionNote({ account, min, max, currency }) {
+  const [lowest, highest] = [min, max].map((bound) => (bound ? moneyIn(bound, currency) : ""));
+  const range = !max ? `at least ${lowest}` : !min ? `at most ${highest}` : `from ${lowest} to ${highest}`;
+  return el("span", "each", "Only if the balance of ", accountLink(account), ` is ${min === max ? lowest : range}`);
 }
 
 /** With more transfers than this, only the totals fit. */

@@ -13,6 +13,7 @@ declare namespace api {
   type BalanceSheet = Schemas["BalanceSheet"];
   type Chart = Schemas["Chart"];
   type Cluster = Schemas["ClusterStatus"];
+  type Condition = Schemas["StoredCondition"];
   type Entry = Schemas["StatementEntry"];
   type GroupPage = Schemas["GroupPage"];
   type Hold = Schemas["Hold"];

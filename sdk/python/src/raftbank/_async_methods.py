@@ -2063,6 +2063,7 @@ class AsyncMethods(ABC):
         *,
         amount: int,
         from_: str | None = None,
+        conditions: Sequence[t.Condition] | None = None,
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
@@ -2085,6 +2086,9 @@ class AsyncMethods(ABC):
                 retry, and a new id after a refusal other than cancelled.
             amount: The amount to pay from the hold, in minor units.
             from_: The payer's account, in place of the query parameter.
+            conditions: Up to 4 conditions on the accounts of one owner who takes part in the
+                payment. Unless all of them hold, it is refused with condition_failed. A retry must
+                repeat them. They cannot be combined with the transfer of all.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are
@@ -2108,6 +2112,7 @@ class AsyncMethods(ABC):
                     "capture": capture,
                     "amount": amount,
                     "from": from_,
+                    "conditions": conditions,
                     "date": date,
                     "effective_date": effective_date,
                     "force": force,
@@ -2588,6 +2593,7 @@ class AsyncMethods(ABC):
         id: str,
         *,
         parts: Sequence[t.TransferPart],
+        conditions: Sequence[t.Condition] | None = None,
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
@@ -2605,6 +2611,9 @@ class AsyncMethods(ABC):
                 . _ - : @. Use the same id for a retry, and a new id after a refusal other than
                 cancelled.
             parts: The movements of money, 1 to 16. They are applied atomically: all or none.
+            conditions: Up to 4 conditions on the accounts of one owner who takes part in the
+                payment. Unless all of them hold, it is refused with condition_failed. A retry must
+                repeat them. They cannot be combined with the transfer of all.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are
@@ -2622,6 +2631,7 @@ class AsyncMethods(ABC):
                 {
                     "id": id,
                     "parts": parts,
+                    "conditions": conditions,
                     "date": date,
                     "effective_date": effective_date,
                     "force": force,
@@ -2642,6 +2652,7 @@ class AsyncMethods(ABC):
         amount: int | Literal["all"] | None = None,
         amounts: Sequence[int] | None = None,
         company_parts: bool | None = None,
+        conditions: Sequence[t.Condition] | None = None,
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
@@ -2681,6 +2692,9 @@ class AsyncMethods(ABC):
                 token may refund them, a refund that would leave them is refused as
                 amount_ambiguous, unless this is false. It is not needed with amounts, or if the
                 payment has no other parts.
+            conditions: Up to 4 conditions on the accounts of one owner who takes part in the
+                payment. Unless all of them hold, it is refused with condition_failed. A retry must
+                repeat them. They cannot be combined with the transfer of all.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are
@@ -2705,6 +2719,7 @@ class AsyncMethods(ABC):
                     "amount": amount,
                     "amounts": amounts,
                     "company_parts": company_parts,
+                    "conditions": conditions,
                     "date": date,
                     "effective_date": effective_date,
                     "force": force,

@@ -2042,6 +2042,7 @@ class Methods(ABC):
         *,
         amount: int,
         from_: str | None = None,
+        conditions: Sequence[t.Condition] | None = None,
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
@@ -2064,6 +2065,9 @@ class Methods(ABC):
                 retry, and a new id after a refusal other than cancelled.
             amount: The amount to pay from the hold, in minor units.
             from_: The payer's account, in place of the query parameter.
+            conditions: Up to 4 conditions on the accounts of one owner who takes part in the
+                payment. Unless all of them hold, it is refused with condition_failed. A retry must
+                repeat them. They cannot be combined with the transfer of all.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are
@@ -2087,6 +2091,7 @@ class Methods(ABC):
                     "capture": capture,
                     "amount": amount,
                     "from": from_,
+                    "conditions": conditions,
                     "date": date,
                     "effective_date": effective_date,
                     "force": force,
@@ -2567,6 +2572,7 @@ class Methods(ABC):
         id: str,
         *,
         parts: Sequence[t.TransferPart],
+        conditions: Sequence[t.Condition] | None = None,
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
@@ -2584,6 +2590,9 @@ class Methods(ABC):
                 . _ - : @. Use the same id for a retry, and a new id after a refusal other than
                 cancelled.
             parts: The movements of money, 1 to 16. They are applied atomically: all or none.
+            conditions: Up to 4 conditions on the accounts of one owner who takes part in the
+                payment. Unless all of them hold, it is refused with condition_failed. A retry must
+                repeat them. They cannot be combined with the transfer of all.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are
@@ -2601,6 +2610,7 @@ class Methods(ABC):
                 {
                     "id": id,
                     "parts": parts,
+                    "conditions": conditions,
                     "date": date,
                     "effective_date": effective_date,
                     "force": force,
@@ -2621,6 +2631,7 @@ class Methods(ABC):
         amount: int | Literal["all"] | None = None,
         amounts: Sequence[int] | None = None,
         company_parts: bool | None = None,
+        conditions: Sequence[t.Condition] | None = None,
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
@@ -2660,6 +2671,9 @@ class Methods(ABC):
                 token may refund them, a refund that would leave them is refused as
                 amount_ambiguous, unless this is false. It is not needed with amounts, or if the
                 payment has no other parts.
+            conditions: Up to 4 conditions on the accounts of one owner who takes part in the
+                payment. Unless all of them hold, it is refused with condition_failed. A retry must
+                repeat them. They cannot be combined with the transfer of all.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
             effective_date: The day in whose books the payment counts, as YYYY-MM-DD. Funds are
@@ -2684,6 +2698,7 @@ class Methods(ABC):
                     "amount": amount,
                     "amounts": amounts,
                     "company_parts": company_parts,
+                    "conditions": conditions,
                     "date": date,
                     "effective_date": effective_date,
                     "force": force,

@@ -288,6 +288,18 @@ class ClusterCapacity(TypedDict):
     transfers_per_second: float
 
 
+class Condition(TypedDict):
+    """Bounds on an account's balance just before a payment. It needs min or max. Equal bounds
+    require that balance."""
+
+    # The name or number of a customer account.
+    account: str
+    # The highest balance, in minor units. It may be negative.
+    max: NotRequired[int]
+    # The lowest balance, in minor units. It may be negative.
+    min: NotRequired[int]
+
+
 class Currency(TypedDict):
     """How the bank writes the amounts of a currency."""
 
@@ -529,6 +541,19 @@ class SplitForecast(TypedDict):
     cluster: NotRequired[str]
     # The share of payments that would cross clusters, from 0 to 1.
     cross_share: float
+
+
+class StoredCondition(TypedDict):
+    """A condition with which a payment was sent."""
+
+    # The name or number of the account.
+    account: str
+    # The currency code, such as EUR.
+    currency: NotRequired[str]
+    # The highest balance, in minor units. It may be negative.
+    max: NotRequired[int]
+    # The lowest balance, in minor units. It may be negative.
+    min: NotRequired[int]
 
 
 class TimeZoneRequest(TypedDict):
@@ -855,44 +880,6 @@ class OpenAccountRequest(TypedDict):
     metadata: NotRequired[Metadata]
 
 
-class RefundRequest(TypedDict):
-    """A refund of a payment. It has exactly one of amount, total, amounts and all."""
-
-    # If true, refunds what is left of every part. For the parts between two company accounts,
-    # see company_parts.
-    all: NotRequired[bool]
-    # What the owner who paid gets back, in minor units. Every other part, such as a fee, is
-    # refunded in proportion. If several owners paid, it is what the payer of the first part
-    # gets back, and is refused as amount_ambiguous unless that payer paid the most and no part
-    # between company accounts goes back. The value all refunds everything that is left, like
-    # the field all.
-    amount: NotRequired[int | Literal["all"]]
-    # The amount to refund of each part, in the order of the payment's parts. A 0 leaves that
-    # part out.
-    amounts: NotRequired[list[int]]
-    # If true, the parts between two company accounts are refunded too. If the token may refund
-    # them, a refund that would leave them is refused as amount_ambiguous, unless this is false.
-    # It is not needed with amounts, or if the payment has no other parts.
-    company_parts: NotRequired[bool]
-    # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
-    date: NotRequired[str]
-    # The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it
-    # commits. Setting it requires the right accounts.
-    effective_date: NotRequired[str]
-    # If true, funds, freezes and maximum balances are not checked, as for a card clearing.
-    # Setting it requires the right accounts.
-    force: NotRequired[bool]
-    metadata: NotRequired[Metadata]
-    # If true, the payer's funds are not checked, as for a chargeback. Setting it requires the
-    # right accounts.
-    overdraw: NotRequired[bool]
-    # Free text shown in statements, such as an order number.
-    reference: NotRequired[str]
-    # What all owners who paid get back together, in minor units. It is divided among them in
-    # proportion.
-    total: NotRequired[int]
-
-
 class ChangeAccountRequest(TypedDict):
     """The settings to change. Omitted settings keep their values."""
 
@@ -1169,6 +1156,48 @@ class ClosingBalancePage(TypedDict):
     next: NotRequired[str]
 
 
+class RefundRequest(TypedDict):
+    """A refund of a payment. It has exactly one of amount, total, amounts and all."""
+
+    # If true, refunds what is left of every part. For the parts between two company accounts,
+    # see company_parts.
+    all: NotRequired[bool]
+    # What the owner who paid gets back, in minor units. Every other part, such as a fee, is
+    # refunded in proportion. If several owners paid, it is what the payer of the first part
+    # gets back, and is refused as amount_ambiguous unless that payer paid the most and no part
+    # between company accounts goes back. The value all refunds everything that is left, like
+    # the field all.
+    amount: NotRequired[int | Literal["all"]]
+    # The amount to refund of each part, in the order of the payment's parts. A 0 leaves that
+    # part out.
+    amounts: NotRequired[list[int]]
+    # If true, the parts between two company accounts are refunded too. If the token may refund
+    # them, a refund that would leave them is refused as amount_ambiguous, unless this is false.
+    # It is not needed with amounts, or if the payment has no other parts.
+    company_parts: NotRequired[bool]
+    # Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all
+    # of them hold, it is refused with condition_failed. A retry must repeat them. They cannot
+    # be combined with the transfer of all.
+    conditions: NotRequired[list[Condition]]
+    # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
+    date: NotRequired[str]
+    # The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it
+    # commits. Setting it requires the right accounts.
+    effective_date: NotRequired[str]
+    # If true, funds, freezes and maximum balances are not checked, as for a card clearing.
+    # Setting it requires the right accounts.
+    force: NotRequired[bool]
+    metadata: NotRequired[Metadata]
+    # If true, the payer's funds are not checked, as for a chargeback. Setting it requires the
+    # right accounts.
+    overdraw: NotRequired[bool]
+    # Free text shown in statements, such as an order number.
+    reference: NotRequired[str]
+    # What all owners who paid get back together, in minor units. It is divided among them in
+    # proportion.
+    total: NotRequired[int]
+
+
 class ClusterAudit(TypedDict):
     """One cluster's share of an audit."""
 
@@ -1360,6 +1389,10 @@ class Forecast(TypedDict):
 class BatchTransfer(TypedDict):
     """A transfer in a batch."""
 
+    # Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all
+    # of them hold, it is refused with condition_failed. A retry must repeat them. They cannot
+    # be combined with the transfer of all.
+    conditions: NotRequired[list[Condition]]
     # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
     date: NotRequired[str]
     # The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it
@@ -1385,6 +1418,10 @@ CaptureRequest = TypedDict(
     {
         # The amount to pay from the hold, in minor units.
         "amount": int,
+        # Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all
+        # of them hold, it is refused with condition_failed. A retry must repeat them. They cannot
+        # be combined with the transfer of all.
+        "conditions": NotRequired[list[Condition]],
         # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
         "date": NotRequired[str],
         # The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it
@@ -1570,6 +1607,10 @@ class TransferInTransit(TypedDict):
 class TransferRequest(TypedDict):
     """A transfer to send."""
 
+    # Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all
+    # of them hold, it is refused with condition_failed. A retry must repeat them. They cannot
+    # be combined with the transfer of all.
+    conditions: NotRequired[list[Condition]]
     # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
     date: NotRequired[str]
     # The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it
@@ -1944,6 +1985,9 @@ class Transfer(TypedDict):
     # parts. Absent if none is due. To refund it, send it as amounts under a new id. Do not send
     # the first amount again with company_parts, which would refund the customer twice.
     company_amounts: NotRequired[list[int]]
+    # The conditions with which the transfer was sent. Returned only by GET, and to a token with
+    # an owner only if they are on its accounts.
+    conditions: NotRequired[list[StoredCondition]]
     # In a batch response, the code reference_differs if the id has paid with another reference
     # or date, which the result has. This request has moved no money. If it is a different
     # payment, it needs a new id.
@@ -1989,8 +2033,9 @@ class Transfer(TypedDict):
     # same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later
     # versions may add values.
     reason: NotRequired[str]
-    # With refused_at: the account that the reason is about, such as the payer that lacked
-    # funds. It is absent if there is none, or if the token's owner may not know it.
+    # With refused_at, and in a lookup with condition_failed: the account that the reason is
+    # about, such as the payer that lacked funds. It is absent if there is none, or if the
+    # token's owner may not know it.
     reason_account: NotRequired[str]
     # Free text shown in statements, such as an order number.
     reference: NotRequired[str]

@@ -413,6 +413,8 @@ interface components {
         };
         /** @description A transfer in a batch. */
         BatchTransfer: {
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -470,6 +472,8 @@ interface components {
              * @example 6200
              */
             amount: (bigint);
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -785,6 +789,24 @@ interface components {
          * @enum {string}
          */
         CompanyAccountType: "asset" | "liability" | "equity" | "revenue" | "expense";
+        /** @description Bounds on an account's balance just before a payment. It needs min or max. Equal bounds require that balance. */
+        Condition: {
+            /**
+             * @description The name or number of a customer account.
+             * @example loan-7:fees
+             */
+            account: string;
+            /**
+             * @description The highest balance, in minor units. It may be negative.
+             * @example -500
+             */
+            max?: (bigint);
+            /**
+             * @description The lowest balance, in minor units. It may be negative.
+             * @example -500
+             */
+            min?: (bigint);
+        };
         /** @description How the bank writes the amounts of a currency. */
         Currency: {
             /** @description The currency code, such as EUR. */
@@ -1574,6 +1596,8 @@ interface components {
             amounts?: (bigint)[];
             /** @description If true, the parts between two company accounts are refunded too. If the token may refund them, a refund that would leave them is refused as amount_ambiguous, unless this is false. It is not needed with amounts, or if the payment has no other parts. */
             company_parts?: boolean;
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -2052,6 +2076,19 @@ interface components {
         } & {
             [key: string]: unknown;
         };
+        /** @description A condition with which a payment was sent. */
+        StoredCondition: {
+            /** @description The name or number of the account. */
+            account: string;
+            /** @description The currency code, such as EUR. */
+            currency?: string;
+            /** @description The highest balance, in minor units. It may be negative. */
+            max?: (bigint);
+            /** @description The lowest balance, in minor units. It may be negative. */
+            min?: (bigint);
+        } & {
+            [key: string]: unknown;
+        };
         /** @description The bank's time zone. */
         TimeZoneRequest: {
             /**
@@ -2075,6 +2112,8 @@ interface components {
             committed_at?: string;
             /** @description With not_refunded: this refund's share of those parts, and 0 for the payment's other parts. Absent if none is due. To refund it, send it as amounts under a new id. Do not send the first amount again with company_parts, which would refund the customer twice. */
             company_amounts?: (bigint)[];
+            /** @description The conditions with which the transfer was sent. Returned only by GET, and to a token with an owner only if they are on its accounts. */
+            conditions?: components["schemas"]["StoredCondition"][];
             /** @description In a batch response, the code reference_differs if the id has paid with another reference or date, which the result has. This request has moved no money. If it is a different payment, it needs a new id. */
             conflict?: string;
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
@@ -2109,7 +2148,7 @@ interface components {
             problem?: components["schemas"]["Problem"];
             /** @description Why the transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, condition_failed, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
             reason?: (AbortReason | (string & {}));
-            /** @description With refused_at: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it. */
+            /** @description With refused_at, and in a lookup with condition_failed: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it. */
             reason_account?: string;
             /** @description Free text shown in statements, such as an order number. */
             reference?: string;
@@ -2234,6 +2273,8 @@ interface components {
         };
         /** @description A transfer to send. */
         TransferRequest: {
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -2992,6 +3033,8 @@ interface components {
              * @example 6200
              */
             amount: (bigint);
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -3118,6 +3161,8 @@ interface components {
         CancelTransferParams: Record<string, never>;
         GetTransferParams: Record<string, never>;
         TransferParams: {
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -3144,6 +3189,8 @@ interface components {
             amounts?: (bigint)[];
             /** @description If true, the parts between two company accounts are refunded too. If the token may refund them, a refund that would leave them is refused as amount_ambiguous, unless this is false. It is not needed with amounts, or if the payment has no other parts. */
             company_parts?: boolean;
+            /** @description Up to 4 conditions on the accounts of one owner who takes part in the payment. Unless all of them hold, it is refused with condition_failed. A retry must repeat them. They cannot be combined with the transfer of all. */
+            conditions?: components["schemas"]["Condition"][];
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
             /** @description The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts. */
@@ -3240,6 +3287,7 @@ export type ClusterPastAudit = components["schemas"]["ClusterPastAudit"];
 export type ClusterStatus = components["schemas"]["ClusterStatus"];
 export type CompanyAccount = components["schemas"]["CompanyAccount"];
 export type CompanyAccountType = components["schemas"]["CompanyAccountType"];
+export type Condition = components["schemas"]["Condition"];
 export type Currency = components["schemas"]["Currency"];
 export type CurrencyTotal = components["schemas"]["CurrencyTotal"];
 export type DatedBalance = components["schemas"]["DatedBalance"];
@@ -3302,6 +3350,7 @@ export type StatementEntry = components["schemas"]["StatementEntry"];
 export type StatementEntryResult = components["schemas"]["StatementEntryResult"];
 export type StatementPage = components["schemas"]["StatementPage"];
 export type StorageStatus = components["schemas"]["StorageStatus"];
+export type StoredCondition = components["schemas"]["StoredCondition"];
 export type TimeZoneRequest = components["schemas"]["TimeZoneRequest"];
 export type Transfer = components["schemas"]["Transfer"];
 export type TransferInDoubt = components["schemas"]["TransferInDoubt"];
