@@ -193,6 +193,16 @@ func (p *page) press(name string) {
 	p.pressed[p.until("probe.press(%s)", name)] = true
 }
 
+// clickSubmit clicks where the dialog's main button is. Each count is the place of a click in a
+// series, so a double click is 1, 2.
+func (p *page) clickSubmit(counts ...int) {
+	p.t.Helper()
+	at := evaluate[struct{ X, Y float64 }](p, "document.querySelector('dialog [type=submit]').getBoundingClientRect().toJSON()")
+	for _, count := range counts {
+		p.do("click", chromedp.MouseClickXY(at.X+10, at.Y+10, chromedp.ClickCount(count)))
+	}
+}
+
 // follow follows the first link with a name.
 func (p *page) follow(name string) {
 	p.t.Helper()

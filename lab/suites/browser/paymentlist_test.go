@@ -112,7 +112,7 @@ func testPaymentFilters(p *page) {
 
 	// The others open on request, and take the focus.
 	p.press("More filters")
-	require.Equal(p.t, "From,To,Kind,Account,Owner,Actor,Amount,Net amount,Metadata,Period by", fields())
+	require.Equal(p.t, "From,To,Kind,Account,Payee,Owner,Actor,Amount,Net amount,Metadata,Period by", fields())
 	require.Equal(p.t, "true", expanded())
 	require.Equal(p.t, "kind", evaluate[string](p, "document.activeElement.name"))
 	p.fill("account", "sven:sek")

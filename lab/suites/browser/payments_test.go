@@ -134,7 +134,7 @@ func testRefund(p *page, b *proxiedBank) {
 	p.fill("amount", "12.50")
 	p.fill("reference", "A damaged book")
 	p.shows("cem gets 12.50 EUR from books.")
-	p.do("double-click", chromedp.DoubleClick(chromedp.CSS("dialog button.main")))
+	p.clickSubmit(1, 2)
 	p.shows("Refunded 12.50 EUR.", "and was refunded 12.50.", "Refund: A damaged book")
 	equal(p.t, "the refunded amounts", b.get(p.t, "transfers/order-9").Refunded, "[1250 0 0]")
 

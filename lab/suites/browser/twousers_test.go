@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/chromedp/cdproto/input"
-	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 )
@@ -156,15 +155,11 @@ func testRepeatedPress(p *page, b *proxiedBank) {
 	isIdle("the space bar")
 
 	// The second click of a double click can land on the form's button.
-	at := evaluate[struct{ X, Y float64 }](p, "document.querySelector('dialog [type=submit]').getBoundingClientRect().toJSON()")
-	click := func(count int) {
-		p.do("click", chromedp.MouseClickXY(at.X+10, at.Y+10, chromedp.ClickCount(count)))
-	}
-	click(2)
+	p.clickSubmit(2)
 	isIdle("a double click")
 	d.has(p, untouched)
 	b.set(noFault)
-	click(1)
+	p.clickSubmit(1)
 	p.shows("Released 30.00 EUR.")
 }
 
