@@ -124,6 +124,7 @@ func TestSplitVoteOnAPhone(t *testing.T) {
 	// A click shows a refusal's fields.
 	p.clickMessage("vote: no")
 	p.shows("RequestVote reply term:", "voteGranted: no")
+	p.inspect("a refused vote", []screen{{390, 700, ""}})
 
 	// The keyboard leads on to two candidates of one term, and then to a leader.
 	p.stepTo("The vote is split")
@@ -133,7 +134,7 @@ func TestSplitVoteOnAPhone(t *testing.T) {
 	p.stepTo("gives its only vote")
 	p.shows("voteGranted: yes")
 	p.stepTo("becomes leader")
-	p.lacks("leader, term " + term)
+	require.NotEqual(t, term, p.until(`/becomes leader of term (\d+)/.exec(probe.text())?.[1]`))
 }
 
 func TestLabelsDoNotOverprint(t *testing.T) {
