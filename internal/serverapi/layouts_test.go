@@ -58,7 +58,9 @@ func eachFlag(v reflect.Value, visit func(reflect.Value)) {
 	case reflect.Pointer:
 		eachFlag(v.Elem(), visit)
 	case reflect.Slice:
-		eachFlag(v.Index(0), visit)
+		if v.Len() > 0 {
+			eachFlag(v.Index(0), visit)
+		}
 	case reflect.Struct:
 		for field, value := range v.Fields() {
 			if field.IsExported() {
