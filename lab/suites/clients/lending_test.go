@@ -39,6 +39,5 @@ func TestLendingAgreesWithHledger(t *testing.T) {
 	}, rows[1:])
 
 	// Each event is divided again if a payment overtakes it.
-	newWorkspace(t, w.dir, "testdata/lending/races.py")
 	w.run(t, "python", "races.py", b.url)
 }

@@ -131,7 +131,7 @@ func (r *scenarioRun) checkRequests(proxy *faultProxy) {
 
 func (r *scenarioRun) own(text string) string { return strings.ReplaceAll(text, "$", r.unique) }
 
-var integerLiteral = regexp.MustCompile(`"([0-9]+)n"`)
+var integerLiteral = regexp.MustCompile(`"(-?[0-9]+)n"`)
 
 // direct sends "METHOD PATH BODY" to the bank without an SDK or a proxy. Any goroutine may call it.
 func (r *scenarioRun) direct(request string) (response string) {

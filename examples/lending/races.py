@@ -1,4 +1,4 @@
-"""Lets another payment arrive between a read of examples/lending and the payment that depends on it."""
+"""Tests lending.py: lets another payment arrive between each read and the payment that depends on it."""
 
 import sys
 from collections.abc import Callable
