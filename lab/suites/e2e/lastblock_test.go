@@ -183,5 +183,5 @@ func TestReaderOfALostPaymentIsSentBack(t *testing.T) {
 	b.want(3, "events --after "+seen, "were lost", "--after "+before)
 	resumed := read(before).Events
 	require.Len(t, resumed, 1)
-	require.Equal(t, agedPayment(3).ID, resumed[0].Transfer.ID)
+	require.Equal(t, agedPayment(3).ID, resumed[0].ID)
 }
