@@ -59,12 +59,9 @@ func parseBound(text string) (*big.Int, error) {
 	return n, nil
 }
 
-// withConditions adds a transfer's conditions to its operation.
+// withConditions adds a transfer's conditions to its operation, if its clusters can accept them.
 // Errors: ErrClosed; *Error: usage, unavailable.
 func (t *Transfer) withConditions(ctx context.Context, c *Client, op ledger.Operation) (ledger.Operation, error) {
-	if len(t.Conditions) == 0 {
-		return op, nil
-	}
 	conditions, err := parseConditions(t.Conditions)
 	if err != nil {
 		return nil, err
@@ -76,7 +73,8 @@ func (t *Transfer) withConditions(ctx context.Context, c *Client, op ledger.Oper
 	if err := checkConditionOwner(ctx, c, conditions, parts); err != nil {
 		return nil, err
 	}
-	return op.WithConditions(conditions), nil
+	op = op.WithConditions(conditions)
+	return op, c.Books().admitConditions(ctx, participantsOf(op))
 }
 
 // checkConditionOwner checks that the accounts of some conditions have one owner, who has an account

@@ -53,7 +53,11 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 			Terms: terms,
 		}.Record())
 	}
-	return t.withConditions(ctx, c, ledger.Link(op...).WithText(text))
+	op = ledger.Link(op...).WithText(text)
+	if len(t.Conditions) > 0 {
+		return t.withConditions(ctx, c, op)
+	}
+	return op, nil
 }
 
 // CurrencyOf returns the currency of the first customer account among its arguments, or that of the

@@ -115,23 +115,23 @@ func (b Books) requireLevel(ctx context.Context, level uint32, subject string, p
 	})
 }
 
-// admitOperation is admit for the participants of an operation.
-func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
-	participants := func(m shard.Map) []shard.ID {
+// participantsOf returns the function that routes an operation under any table.
+func participantsOf(op ledger.Operation) func(shard.Map) []shard.ID {
+	return func(m shard.Map) []shard.ID {
 		route, _ := ledger.Route(m, op.Eventual())
 		return route.Shards()
 	}
+}
+
+// admitOperation is admit for the participants of an operation.
+func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
+	participants := participantsOf(op)
 	if op.AdjustsHold() || op.UpTo() {
 		return b.requireLevel(ctx, ledger.LevelCorrections, "adjustments and holds of up to an amount are", participants)
 	}
 	if op.AwaitsAmount() && op.Terms().Force {
 		err := b.requireLevel(ctx, ledger.LevelControls, "a forced transfer of everything available is", participants)
 		if err != nil {
-			return err
-		}
-	}
-	if len(op.Conditions()) > 0 {
-		if err := b.admitConditions(ctx, participants); err != nil {
 			return err
 		}
 	}
