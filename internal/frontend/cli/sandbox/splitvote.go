@@ -42,6 +42,9 @@ func (b *Bank) SplitVote(ctx context.Context, id shard.ID) (string, error) {
 		if err == nil {
 			err = b.holdElection(ctx, e)
 		}
+		if ctx.Err() != nil {
+			return "", errors.New("SplitVote was interrupted, and has removed its faults")
+		}
 		if err != nil {
 			return "", err
 		}
