@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/client"
 )
 
@@ -151,4 +153,11 @@ func TestHledgerNamesHaveOneRootAndStayDistinct(t *testing.T) {
 			t.Errorf("%s of type %s is %s, want %s", c[0], c[1], got, c[2])
 		}
 	}
+}
+
+func TestLoansDoNotTakeACompanyAccountsName(t *testing.T) {
+	names := newHledgerAccounts([]client.CompanyAccount{{Name: "@customers:ana", Type: client.Asset}})
+	require.Equal(t, "assets:customers:ana", names.name("@customers:ana", client.Asset))
+	require.Equal(t, "assets:customer accounts:ana", names.name("ana", client.Asset))
+	require.Equal(t, "assets:customers:ben", names.name("ben", client.Asset))
 }

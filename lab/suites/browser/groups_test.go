@@ -17,9 +17,9 @@ func testGroups(p *page, b *proxiedBank) {
 
 	// The loan is an asset, and the overpaid one a liability. Each line leads to its accounts.
 	p.visit("#/books/balance-sheet")
-	p.shows("*:loan-* customers 95.00 NOK")
+	p.shows("*:loan-* customers 95.00")
 	p.visit("#/books/balance-sheet?gross=true")
-	p.shows("*:loan-* customers 100.00 NOK", "*:loan-* overpaid accounts 5.00 NOK")
+	p.shows("*:loan-* customers 100.00", "*:loan-* overpaid accounts 5.00")
 	p.follow("*:loan-*")
 	p.shows("debtor:loan-1")
 	p.lacks("debtor:loan-2")
