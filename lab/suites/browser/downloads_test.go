@@ -98,12 +98,12 @@ func testDownloads(p *page, b *proxiedBank) {
 	runStall(p, b, "stall")
 	b.put(p.t, "holds/stall-crate/captures/stall-lid", `{"amount":"100"}`)
 	b.pay(p.t, "stall-two-payers", "", "stall-bob:eur stall:eur 30", "@world stall:eur 1071")
-	b.open(p.t, "stall:usd")
-	b.pay(p.t, "stall-dollars", "", "@world stall:usd 100")
-	b.awaitIndex(p.t, "limit=100&owner=stall", 55)
+	b.open(p.t, "stall-bob:usd")
+	b.pay(p.t, "stall-dollars", "", "@world stall-bob:usd 100")
+	b.awaitIndex(p.t, "limit=100&owner=stall", 54)
 	today := p.localTime(time.Now())[:10]
 	days := "from=2020-01-01&to=2099-01-01"
-	short := strings.NewReplacer(":eur", "", ":usd", "", " + ", " and ").Replace
+	short := strings.NewReplacer(":eur", "", " + ", " and ").Replace
 	nonZero := func(amount string) string { return regexp.MustCompile(`^0\.00$`).ReplaceAllString(amount, "") }
 	for _, l := range []downloadable{
 		{"accounts/stall:eur?", []string{"", "kind=payment", "kind=refund", "kind=world", "text=PEARS", "text=2.10", "text=stall-bob&kind=payment", "from=" + today, "by=effective&" + days},
