@@ -31,7 +31,7 @@ var needs = []struct {
 	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MarkLength Files.MaySend Files.Markers.MarkNamed Files.Markers.MarkPaid Files.BatchesOfName.Add Files.BatchesOfPayments.Add Files.UseUpEarlier Files.MarkTaken"},
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
-		Books.OpenAccountWith Books.ChangeAccount Books.SetTimeZone Books.Close`},
+		Books.OpenAccountWith Books.ChangeAccount Books.SetGroup Books.RemoveGroup Books.SetTimeZone Books.Close`},
 	{rightRead, true, "TraceID Files.Line Files.PaymentKey Files.Closed Files.Sampled Files.FindCopy Files.FindOtherIDs Files.FailedUndos"},
 	{rightRefund, true, "Files.RecordFailedUndo Files.CloseFailedUndo"},
 	{rightTransfer, true, "Transfers.ResolveID Transfers.CancelID"},

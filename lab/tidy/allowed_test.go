@@ -32,7 +32,7 @@ var allowedCalls = []allowance{
 	{
 		why:   "the overview's sums over all customers are the same for every caller",
 		where: "console/overview.go",
-		calls: "Client.Books Client.Owed Books.CustomerBalances Client.PaymentTotals",
+		calls: "Client.Books Client.Owed Books.CustomerBalances Books.Chart Client.PaymentTotals",
 	},
 	{
 		why:   "a read shows that started servers are ready",

@@ -134,4 +134,8 @@ func TestWarmerFollowsTheChartsGroups(t *testing.T) {
 
 	sums := b.preparedSums().load(b.State.Archive(), ledger.RowRange{To: feeBankBlock}, &present.Span)
 	require.Contains(t, sums.lines, serverapi.TrialKey{Group: "user-*", Asset: true})
+
+	group.Type = ledger.TypeLiability
+	b.apply(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{group.Change(1)}})
+	b.wantSummed("after a change of the group's type", b.blocks())
 }
