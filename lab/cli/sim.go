@@ -41,7 +41,7 @@ func simCommand() command {
 			var p simArgs
 			f.IntVar(&p.seeds, "seeds", 10, "run `COUNT` consecutive seeds")
 			f.StringVar(&p.options.Planted, "planted", "", "run with the planted bug `NAME`; works only in a checkout of raftbank")
-			f.BoolVar(&p.options.Choose, "choose-options", false, "let each seed choose its duration, and add any of --splits, --id-check, --pack, --rot, --books, --cards and --actors")
+			f.BoolVar(&p.options.Choose, "choose-options", false, "let each seed choose its duration, and add any of --splits, --id-check, --pack, --rot, --books, --cards, --conditions and --actors")
 			f.BoolVar(&p.trace, "trace", false, "print every event: time, actor, message and state change")
 			f.UintVar(&p.twice, "twice", 0, "rerun the first `COUNT` seeds in new processes with tracing on, and compare trace hashes")
 			simFlags(f, &p.options, "1m0s")

@@ -108,20 +108,20 @@ func TestSeedsWithBooks(t *testing.T) {
 
 func TestSeedsChooseEveryCombinationOfOptions(t *testing.T) {
 	seen := map[string]bool{}
-	for seed := range uint64(4000) {
+	for seed := range uint64(20_000) {
 		seen[Options{Seed: seed, Choose: true, DurationMs: shortMs}.Flags()] = true
 		given := Options{Seed: seed, Choose: true, DurationMs: shortMs, Cards: true}
 		if o := given.chosen(); !o.Cards || o.DurationMs != shortMs {
 			t.Fatalf("seed %d has replaced a given option: %+v", seed, o)
 		}
 	}
-	if len(seen) != 128 {
-		t.Errorf("%d combinations of seven options, want 128", len(seen))
+	if len(seen) != 256 {
+		t.Errorf("%d combinations of eight options, want 256", len(seen))
 	}
 }
 
 func TestTracingChangesNothingWithAllOptions(t *testing.T) {
-	o := Options{Seed: 1, DurationMs: shortMs, Splits: true, IDCheck: true, Rot: true, Books: true, Cards: true, Actors: true}
+	o := Options{Seed: 1, DurationMs: shortMs, Splits: true, IDCheck: true, Rot: true, Books: true, Cards: true, Conditions: true, Actors: true}
 	r := Run(o, nil)
 	if v := r.Violation; v != nil {
 		t.Errorf("%s at %d ms: %s\nrepeat: %s --trace", v.Check, v.AtMs, v.Text, r.Repeat)
