@@ -127,6 +127,8 @@ def use_holds(bank):
 
 
 def use_books(bank):
+    bank.set_group("*:principal", type="asset")
+    bank.remove_group("*:principal")
     day = datetime.date.fromisoformat(bank.get_books()["today"]) - datetime.timedelta(days=9)
     bank.set_time_zone(time_zone="UTC")
     bank.open_company_account(name="@sales", type="liability", refundable=True)

@@ -29,6 +29,8 @@ async function useAccounts(bank) {
 
 async function useBooks(bank) {
   const day = inDays(-3).toISOString().slice(0, 10);
+  await bank.setGroup("*:principal", { type: "asset" });
+  await bank.removeGroup("*:principal");
   await bank.setTimeZone({ time_zone: "UTC" });
   await bank.openCompanyAccount({ name: "@rent", type: "asset" });
   assert.equal((await bank.changeCompanyAccount("@rent", { type: "expense" })).type, "expense");

@@ -36,6 +36,8 @@ BEYOND_THE_SCHEMA = re.compile(
             r"everything available cannot overdraw|the query and the body disagree",
             r"an adjustment requires|only an increase can be forced|up_to cannot be combined",
             r"must be a customer account",
+            r"a condition needs a lowest|a condition's lowest|two conditions name|in a condition: must be an integer",
+            r"cannot have conditions|conditions must belong to one owner|the owner of the conditions",
             r"is in the future|the bank did not exist at",
         ]
     )
