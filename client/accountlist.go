@@ -114,7 +114,7 @@ func (c *Client) listByName(ctx context.Context, q AccountQuery, details bool) (
 // addBareOwner begins the first page of an owner with the account whose name is the owner alone, if
 // there is one and it matches.
 func (c *Client) addBareOwner(ctx context.Context, q *AccountQuery, list query.AccountsArgs, page *serverapi.Accounts) error {
-	request := query.AccountsArgs{Names: []string{q.Owner}, AccountList: query.AccountList{Options: list.Options}}
+	request := query.AccountsArgs{Names: []string{q.Owner}, Options: list.Options}
 	bare, err := c.askFiltered(ctx, c.homeOf(q.Owner), q, request)
 	if err != nil {
 		return err

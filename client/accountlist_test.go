@@ -20,7 +20,7 @@ func TestAccountFilters(t *testing.T) {
 			all = append(all, Opening{Name: fmt.Sprintf("m:%05d", i), Currency: "EUR"})
 		}
 		all[3].Currency, all[len(all)-2].Currency = "USD", "USD"
-		for _, name := range strings.Fields("a b:1 c m m-1 m1:1 n:1 n:2 o p q r") {
+		for name := range strings.FieldsSeq("a b:1 c m m-1 m1:1 n:1 n:2 o p q r") {
 			all = append(all, Opening{Name: name, Currency: "USD"})
 		}
 		numbers, err := c.OpenAccounts(t.Context(), all...)

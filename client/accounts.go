@@ -339,7 +339,7 @@ func (c *Client) describeInView(ctx context.Context, o query.AccountOptions, acc
 	// Every cluster is asked even if one fails, so that the others' names reach the cache.
 	found, errs := conn.Gather(ctx, slices.Sorted(maps.Keys(byShard)), func(ctx context.Context, s shard.ID) (infos []AccountInfo, _ error) {
 		for part := range slices.Chunk(byShard[s], wire.MaxQueryItems) {
-			page, err := c.askAccounts(ctx, s, query.AccountsArgs{Accounts: part, AccountList: query.AccountList{Options: o}})
+			page, err := c.askAccounts(ctx, s, query.AccountsArgs{Accounts: part, Options: o})
 			if err != nil {
 				return nil, err
 			}

@@ -48,7 +48,7 @@ func TestAccountsAreFoundByTheirMetadata(t *testing.T) {
 			}
 		}
 		all[3].Metadata, all[1090].Metadata, all[8490].Metadata = gold, gold, gold
-		for _, name := range strings.Fields("a b:1 c m m-1 n:1 o p") {
+		for name := range strings.FieldsSeq("a b:1 c m m-1 n:1 o p") {
 			all = append(all, Opening{Name: name, Currency: "USD", Metadata: gold})
 		}
 		numbers := must(b.c.OpenAccounts(t.Context(), append(all,

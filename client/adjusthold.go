@@ -93,7 +93,7 @@ func (c *Client) HoldAdjustments(ctx context.Context, id ID, from Account) (Adju
 	if err := c.checkHoldOf(id, from); err != nil {
 		return AdjustedHold{}, err
 	}
-	q := query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id), AccountPage: query.AccountPage{Limit: serverapi.MaxAdjustments}})
+	q := query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id), Limit: serverapi.MaxAdjustments})
 	page, err := askHome(ctx, c, from, q)
 	if err != nil {
 		return AdjustedHold{}, err

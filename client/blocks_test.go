@@ -35,7 +35,7 @@ func withBlockedShop(t *testing.T, state AccountState, f func(t *testing.T, b *b
 				n.bank.RaiseTo(ledger.Level)
 				c := n.open(t, Options{})
 				defer c.Close()
-				b := &blockedShop{scene: scene{t: t, n: n, c: c}, rng: rand.New(rand.NewPCG(7, uint64(clusters)))}
+				b := &blockedShop{t: t, n: n, c: c, rng: rand.New(rand.NewPCG(7, uint64(clusters)))}
 				b.openAccounts(clusters)
 				b.set(b.shop, AccountPatch{State: &state})
 				f(t, b)

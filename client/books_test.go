@@ -90,7 +90,7 @@ func TestInterruptedOpeningResolvesOnlyOnceItIsRepeated(t *testing.T) {
 		ctx := t.Context()
 		entry := ledger.ChartEntry{Kind: ledger.ChartOpen, Account: shard.Exchange + 1, Type: ledger.TypeLiability, Text: "@vat"}
 		n.set(func() {
-			n.bank.Handle(1, &wire.ChangeRequest{Header: wire.Header{Shard: 1}, Changes: []ledger.Change{entry.Change(0)}})
+			n.bank.Handle(1, &wire.ChangeRequest{Shard: 1, Changes: []ledger.Change{entry.Change(0)}})
 		})
 		require.Len(t, n.bank.State(1).Chart().Entries, 1, "C1 lacks the entry")
 		_, err := c.Find(ctx, "@vat")
@@ -135,7 +135,7 @@ func TestClosedPeriodRefusesDatedPayments(t *testing.T) {
 		require.ErrorIs(t, second(c.Refund(ctx, refund)), ErrIDConflict, "the retry of a refund with another date was no conflict")
 
 		// Reports show the period as closed, and the time zone can no longer change.
-		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{To: "2031-02-28"}}))
+		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{To: "2031-02-28"}))
 		require.True(t, report.Closed, "got %+v, want a closed period", report.ReportHead)
 		_, err = c.Books().SetTimeZone(ctx, "Europe/Berlin")
 		require.ErrorIs(t, err, ErrOtherSettings, "a zone after a close")
@@ -237,7 +237,7 @@ func TestFinancialStatementsFollowTheTypes(t *testing.T) {
 		}
 
 		// March's income statement leaves out the fee from February.
-		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{From: "2031-03-01"}}))
+		report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{From: "2031-03-01"}))
 		income := report.IncomeStatement().Currencies[0]
 		require.Equal(t, "7", income.Revenue.Total)
 		require.Equal(t, "2", income.Expenses.Total)

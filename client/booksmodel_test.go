@@ -51,7 +51,7 @@ func TestReportsMatchAListOfPayments(t *testing.T) {
 
 			// The report of a closed period survives a split and later payments.
 			ok[Chart](t)(c.Books().Close(t.Context(), "2031-03-29"))
-			closed := ReportQuery{Period: Period{From: "2031-03-25", To: "2031-03-29"}}
+			closed := ReportQuery{From: "2031-03-25", To: "2031-03-29"}
 			before := ok[TrialBalance](t)(c.Books().TrialBalance(t.Context(), closed))
 			n.set(func() { n.bank.Split(shard.ID(2 + seed%2)) })
 			m.pay(60)
@@ -170,7 +170,7 @@ func (m *booksModel) compareTrialBalance(p Period) {
 			}
 			return "*:p*o"
 		}
-		q := GroupQuery{ReportQuery: ReportQuery{Period: p, Groups: patterns}, Group: "*:wallet", Limit: 3}
+		q := GroupQuery{Period: p, Groups: patterns, Group: "*:wallet", Limit: 3}
 		report := ok[TrialBalance](m.t)(m.c.Books().TrialBalance(m.t.Context(), q.ReportQuery))
 		require.Equal(m.t, m.lines(p, groupOf), linesIn(report.Currencies[1].Lines), "trial balance of %+v", p)
 
@@ -195,7 +195,7 @@ func (m *booksModel) compareGrossSheet(p Period) {
 			overdrawn += max(debt, 0)
 		}
 	}
-	q := BalanceSheetQuery{ReportQuery: ReportQuery{Period: p}, Gross: true}
+	q := BalanceSheetQuery{Period: p, Gross: true}
 	got := ok[BalanceSheet](m.t)(m.c.Books().BalanceSheet(m.t.Context(), q)).Currencies[1]
 	require.Equal(m.t, fmt.Sprint(owed), got.OwedGross, "%+v", p)
 	require.Equal(m.t, fmt.Sprint(overdrawn), got.Overdrawn, "%+v", p)

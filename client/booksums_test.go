@@ -106,10 +106,10 @@ func (k *sumsCheck) compare(stage string, accounts []Account) {
 	// The offset changes in the middle of a block, and is not a multiple of 15 minutes.
 	calendars := []ledger.Calendar{nil, {{Seconds: 20700}}, {{Seconds: 20700}, {SinceNs: k.someTime(), Seconds: -40001}}}
 	for range 20 {
-		q := serverapi.ReportQuery{End: s.RowCount() - k.random.Uint64N(20)}
-		q.Calendar = calendars[k.random.IntN(len(calendars))]
-		q.Patterns = []shard.Grouping{nil, {"*:wallet", "user-1*"}, {"user-1*", "*:wallet"}}[k.random.IntN(3)]
-		q.KnownNs = max(k.someTime(), k.someTime())
+		q := serverapi.ReportQuery{End: s.RowCount() - k.random.Uint64N(20),
+			Calendar: calendars[k.random.IntN(len(calendars))],
+			Patterns: []shard.Grouping{nil, {"*:wallet", "user-1*"}, {"user-1*", "*:wallet"}}[k.random.IntN(3)],
+			KnownNs:  max(k.someTime(), k.someTime())}
 		q.From = q.Calendar.DayOf(max(k.someTime(), booksStart.UnixNano())) - ledger.Day(k.random.IntN(4))
 		q.To = q.From + ledger.Day(k.random.IntN(5))
 

@@ -17,7 +17,7 @@ func (n *network) addToChart(entries ...ledger.ChartEntry) {
 		for _, e := range entries {
 			for s, leader := range map[shard.ID]shard.ServerID{1: 1, 2: 4} {
 				change := e.Change(len(n.bank.State(s).Chart().List(e.Kind.List())))
-				n.bank.Handle(leader, &wire.ChangeRequest{Header: wire.Header{Shard: s}, Changes: []ledger.Change{change}})
+				n.bank.Handle(leader, &wire.ChangeRequest{Shard: s, Changes: []ledger.Change{change}})
 			}
 		}
 	})
@@ -99,7 +99,7 @@ func TestClosedDaysFollowTheRecordedOffsets(t *testing.T) {
 			}
 
 			// The day has only the first two payments, of 1 and 2.
-			got := ok[IncomeStatement](t)(c.Books().IncomeStatement(ctx, ReportQuery{Period: Period{To: dateOf(day)}}))
+			got := ok[IncomeStatement](t)(c.Books().IncomeStatement(ctx, ReportQuery{To: dateOf(day)}))
 			require.Equal(t, "3", got.Currencies[0].NetIncome, name)
 			require.True(t, got.Closed, name)
 		})

@@ -24,7 +24,7 @@ func TestCancelledCallMatchesTheContextsError(t *testing.T) {
 		plain := Transfer{From: 1, To: 2, Amount: Units(1)}
 		noted := Transfer{From: 1, To: 2, Amount: Units(1), Note: Note{Reference: "rent"}}
 		own := Transfer{ID: NewID(), From: 1, To: 2, Amount: Units(1)}
-		report := ReportQuery{Period: Period{To: "2031-01-31"}}
+		report := ReportQuery{To: "2031-01-31"}
 
 		// The outcome of a payment that was sent stays unknown.
 		type ctx = context.Context

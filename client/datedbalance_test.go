@@ -157,7 +157,7 @@ func TestDatedBalanceIsNotClosedIfItsPeriodIsReopenedMeanwhile(t *testing.T) {
 			queries++
 			if queries == 3 {
 				change := reopen.Change(len(n.bank.State(1).Chart().Entries))
-				n.bank.Handle(1, &wire.ChangeRequest{Header: wire.Header{Shard: 1}, Changes: []ledger.Change{change}})
+				n.bank.Handle(1, &wire.ChangeRequest{Shard: 1, Changes: []ledger.Change{change}})
 			}
 		})
 		head, _, err = books.Balance(ctx, 1, january)

@@ -85,7 +85,7 @@ func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 // payee's cluster.
 func (e *eraser) searchAccounts(ctx context.Context, accounts []Account) error {
 	for some := range slices.Chunk(accounts, accountsPerPass) {
-		q := historySearch{Subjects: ledger.Subjects{Accounts: map[shard.Account]bool{}}}
+		q := historySearch{Accounts: map[shard.Account]bool{}}
 		for _, a := range some {
 			q.Accounts[shard.Account(a)] = true
 		}
@@ -104,7 +104,7 @@ func (e *eraser) followLeads(ctx context.Context) error {
 		leads := e.leads
 		e.leads = nil
 		for some := range slices.Chunk(leads, leadsAtOnce) {
-			q := historySearch{Subjects: ledger.Subjects{Targets: map[ledger.Target]bool{}}}
+			q := historySearch{Targets: map[ledger.Target]bool{}}
 			for _, target := range some {
 				q.Targets[target] = true
 			}

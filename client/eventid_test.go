@@ -12,7 +12,7 @@ import (
 func sampleEvent() *serverapi.Event {
 	return &serverapi.Event{
 		Row: 7, TimeNs: 9, ID: "01ARZ3NDEKTSV4RRFFQ69G5FAV", From: "1", To: "3", Amount: "50",
-		Payment: serverapi.Payment{Text: `{"id":"order-1","reference":"Invoice 100000"}`},
+		Text: `{"id":"order-1","reference":"Invoice 100000"}`,
 	}
 }
 

@@ -115,7 +115,7 @@ func (c *Client) findNames(ctx context.Context, names []string) (map[string]Acco
 // unavailable, it accepts the answer of any replica that has all of them, because a name never
 // changes its account.
 func (c *Client) lookUpNames(ctx context.Context, home shard.ID, names []string) (*serverapi.Accounts, error) {
-	q := query.AccountsArgs{Names: names, AccountList: query.AccountList{Options: identityOnly}}
+	q := query.AccountsArgs{Names: names, Options: identityOnly}
 	page, err := c.askAccounts(ctx, home, q)
 	if !errors.Is(err, ErrUnavailable) {
 		return page, err

@@ -212,7 +212,7 @@ func TestGetTransfer(t *testing.T) {
 		want("cancelled", gone, "aborted", "cancelled")
 		half := NewID()
 		n.set(func() {
-			n.bank.Handle(1, &wire.CancelRequest{Header: wire.Header{Shard: 1, Placement: 1}, IDs: []ledger.TransferID{ledger.TransferID(half)}})
+			n.bank.Handle(1, &wire.CancelRequest{Shard: 1, Placement: 1, IDs: []ledger.TransferID{ledger.TransferID(half)}})
 		})
 		want("a cancel that stopped half-way", half, "in-doubt", "cancelled")
 

@@ -239,7 +239,7 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []server
 
 // paymentIn returns the payment that a page describes, or nil if it does not match the query.
 func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *serverapi.Refunds) (*payment, error) {
-	p := &payment{Payment: refund.Payment{ID: ledger.TransferID(q.Payment), Owners: map[shard.Account]string{}}}
+	p := &payment{ID: ledger.TransferID(q.Payment), Owners: map[shard.Account]string{}}
 	named := q.From == 0
 	owns := func(a Account) (bool, error) {
 		if q.Owner == "" || shard.Account(a).Series() != shard.SeriesOf(q.Owner) {

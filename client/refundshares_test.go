@@ -167,7 +167,7 @@ func TestCopyOnAnotherCluster(t *testing.T) {
 							if last == 1 {
 								last = b.bank.Split(1)
 							}
-							b.bank.Handle(b.bank.Leaders[last], &wire.TransferRequest{Header: wire.Header{Placement: b.bank.Topology.Version()}, Records: copied})
+							b.bank.Handle(b.bank.Leaders[last], &wire.TransferRequest{Placement: b.bank.Topology.Version(), Records: copied})
 						}
 						return nil
 					}

@@ -72,7 +72,7 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 // For an owner with very many accounts, servers return the declines of its whole series.
 func TestTheClientHidesADeclineFromItsPayee(t *testing.T) {
 	for account, want := range map[uint64]bool{9: true, 11: false} {
-		hit := serverapi.SearchHit{Payment: serverapi.Payment{Parts: []Part{{From: 9, To: 11}}, CommitNs: 1}}
+		hit := serverapi.SearchHit{Parts: []Part{{From: 9, To: 11}}, CommitNs: 1}
 		q := serverapi.SearchQuery{Declined: true, Accounts: []uint64{account}}
 		got := must(new(Client).restrictHit(t.Context(), &hit, &q, "owner"))
 		require.Equal(t, want, got, "visible to the owner of %d", account)

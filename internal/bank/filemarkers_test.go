@@ -30,7 +30,7 @@ func TestMarkersOfCopiesAndFailedUndosKeepTheirIDs(t *testing.T) {
 	var digests IDDigests
 	digests.Lines.Add("shop:eur", "ana:eur", "1e1", "", "May")
 	digests.WithIDs.Add("shop:eur", "ana:eur", "1e1", "", "May", "7")
-	failed := FailedUndo{Undo: Undo{Payment: client.ID{1}, From: 1, To: 2, Reference: "May"}, day: markerDay(now)}
+	failed := FailedUndo{Payment: client.ID{1}, From: 1, To: 2, Reference: "May", day: markerDay(now)}
 
 	require.Equal(t, "[14FYMJWV6PCM8EE194NFNSXH4D 3SCN1AE8QABGWKD873A5WAT1W0 2A4BMBA0T8482HMP8NYZH3CJY2 2Z7GB754V601TD59QCCF970Z8Y]", fmt.Sprint(sample.Markers(NewFileBatch("may"), now)))
 	require.Equal(t, "[3THZED1ZCYH5P3JV8NNKSZ1GX9 2W72P4Q7DDM4BAQKYZ3TV93D0H]", fmt.Sprint(digests.Markers(now)))

@@ -97,7 +97,7 @@ func (b *business) book(earned, paidOut int, parts ...string) (refund func()) {
 	require.NoError(b.t, err, parts)
 	b.effects = append(b.effects, effect{b.now, earned, paidOut})
 	return func() {
-		_, err := b.Refund(b.t.Context(), operator, RefundOrder{ID: order(operator, b.nextID()).ID, Payment: id, Amount: Amount{All: true}, Terms: Terms{Forced: true}})
+		_, err := b.Refund(b.t.Context(), operator, RefundOrder{ID: order(operator, b.nextID()).ID, Payment: id, Amount: Amount{All: true}, Forced: true})
 		require.NoError(b.t, err, parts)
 		b.effects = append(b.effects, effect{b.now, -earned, -paidOut})
 	}

@@ -189,8 +189,7 @@ func parseRange(s string) (shard.Range, error) {
 
 // syntaxError rewrites the TOML decoder's errors in the form "name:line: problem".
 func syntaxError(err error, name string, data []byte) error {
-	var missing *toml.StrictMissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*toml.StrictMissingError](err); ok {
 		var all []error
 		for i := range missing.Errors {
 			line, _ := missing.Errors[i].Position()
@@ -198,8 +197,7 @@ func syntaxError(err error, name string, data []byte) error {
 		}
 		return errors.Join(firstProblems(all)...)
 	}
-	var decode *toml.DecodeError
-	if errors.As(err, &decode) {
+	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ := decode.Position()
 		key, text := strings.Join(decode.Key(), "."), strings.TrimPrefix(decode.Error(), "toml: ")
 		// Text copied from a web page or a word processor often has these characters, and the

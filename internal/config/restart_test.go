@@ -14,8 +14,8 @@ func TestRestartErrorHasOnlyWhatAStartRefuses(t *testing.T) {
 	bank, w, write := watchedBank(t)
 	text := Format(bank)
 	added, err := bank.WithAdded([]shard.AddedServer{
-		{Shard: 2, Server: shard.Server{ID: 13, Addr: "g.example:9013"}},
-		{Shard: 2, Server: shard.Server{ID: 14, Addr: "h.example:9014"}},
+		{Shard: 2, ID: 13, Addr: "g.example:9013"},
+		{Shard: 2, ID: 14, Addr: "h.example:9014"},
 	})
 	require.NoError(t, err)
 	otherSplit := bank.Founding().NextSplit(1, "d.example", "e.example", "f.example")

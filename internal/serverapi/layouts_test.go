@@ -85,7 +85,7 @@ func TestCompactAnswersLoseNoField(t *testing.T) {
 }
 
 func TestAnswerEncodingsAgree(t *testing.T) {
-	lookupOf := func(entries ...Entry) *Lookup { return &Lookup{ShardTransfer: ShardTransfer{Entries: entries}} }
+	lookupOf := func(entries ...Entry) *Lookup { return &Lookup{Entries: entries} }
 	for name, a := range map[string]compactAnswer{
 		"nil entries":     &Lookup{},
 		"empty entries":   lookupOf([]Entry{}...),

@@ -20,7 +20,7 @@ func fullPeriod() *Period {
 	return p
 }
 
-func periodOf(lines ...HistoryLine) *Period { return &Period{History: History{Lines: lines}} }
+func periodOf(lines ...HistoryLine) *Period { return &Period{Lines: lines} }
 
 // requireSameAsJSON checks that each encoding of a page decodes to what its JSON does.
 func requireSameAsJSON(t *testing.T, p *Period) {
@@ -94,7 +94,7 @@ func TestCompactStatementKeepsItsLayout(t *testing.T) {
 		Parts: []Part{{From: 12, To: 13, Amount: api.Amount{Lo: 14, Hi: 15}, Currency: "EUR"}},
 	}
 	h := History{
-		Shard: 1, Freshness: Freshness{Server: 2, Term: 3, Applied: 4, Behind: 5, Heard: 6, Role: "c"},
+		Shard: 1, Server: 2, Term: 3, Applied: 4, Behind: 5, Heard: 6, Role: "c",
 		Account: "a", Cluster: "b", Name: "d", Currency: "e", Balance: "f", Available: "g", Held: "h",
 		PendingIn: "i", PendingOut: "j", Next: "k", Lines: []HistoryLine{line},
 	}

@@ -136,7 +136,7 @@ func TestEveryBugHasAProfileOrATest(t *testing.T) {
 
 // A bug that survives is reported. So is a checker that catches nothing, once all bugs were planted.
 func TestUncaught(t *testing.T) {
-	found := []catch{{profile: profile{bug: "early-ack"}, report: failed(1)}, {profile: profile{bug: "stale-read"}}}
+	found := []catch{{bug: "early-ack", report: failed(1)}, {bug: "stale-read"}}
 	if got := uncaught(found, false); !slices.Equal(got, []string{"stale-read"}) {
 		t.Errorf("uncaught = %q, want only stale-read", got)
 	}

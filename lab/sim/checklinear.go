@@ -18,7 +18,7 @@ func (k *checker) accountsAreLinearizable() {
 		h := linear.History{Account: a, Opening: linear.Sums{In: ledger.Units(k.w.plan.opening)}}
 		for _, r := range k.reads {
 			if r.account == a {
-				h.Ops = append(h.Ops, linear.Op{Call: r.request.start, Return: r.end, Read: true, Sums: linear.Sums{In: r.in, Out: r.out}})
+				h.Ops = append(h.Ops, linear.Op{Call: r.request.start, Return: r.end, Read: true, In: r.in, Out: r.out})
 			}
 		}
 		if len(h.Ops) == 0 {
@@ -26,7 +26,7 @@ func (k *checker) accountsAreLinearizable() {
 		}
 		for _, l := range legs[a] {
 			c, amount := l.content, l.amount
-			op := linear.Op{Call: c.createdAt, Return: linear.Never, Sums: linear.Sums{Out: amount}}
+			op := linear.Op{Call: c.createdAt, Return: linear.Never, Out: amount}
 			if l.credit {
 				op.Sums = linear.Sums{In: amount}
 			}

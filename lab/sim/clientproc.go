@@ -157,7 +157,7 @@ func (c *clientProc) Step(a *awaitedOp, st *session.Step) {
 // Committed implements session.Host.
 func (c *clientProc) Committed(a *awaitedOp, r *session.Committed, last bool) {
 	for n := range r.Count {
-		c.deliverOutcome(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted, Explanation: txn.Explanation{CommitNs: r.CommitNs}}, last && n+1 == r.Count)
+		c.deliverOutcome(a, r.Place(n), &session.Result{Decision: txn.DecidedCommitted, CommitNs: r.CommitNs}, last && n+1 == r.Count)
 	}
 }
 

@@ -152,8 +152,8 @@ func newRefShard(id shard.ID) *refShard {
 		id: id, accounts: map[refKey]*refAccount{}, names: map[string]shard.Account{}, lastInSeries: map[uint32]uint64{},
 		holds: map[ledger.TransferID]*refHold{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
 		greetedTerm: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
-		revoked:      refRevocations{list: map[string]refRevocation{}, dropped: map[string]bool{}},
-		refPlacement: refPlacement{metadataCopies: map[shard.Account]bool{}},
+		revoked:        refRevocations{list: map[string]refRevocation{}, dropped: map[string]bool{}},
+		metadataCopies: map[shard.Account]bool{},
 	}
 }
 

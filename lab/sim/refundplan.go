@@ -68,7 +68,7 @@ func (l *workload) planRefunds(payment *content) {
 	rng := l.refunder.rng
 	within := pick(rng, []int64{20, 200, 1000}) * millisecond
 	for range rng.between(1, 3) {
-		q := &refundRequest{Request: refund.Request{ID: l.newID()}, payment: payment}
+		q := &refundRequest{ID: l.newID(), payment: payment}
 		figure := ledger.Units(1)
 		if rng.chance(0.25) {
 			figure = ledger.Units(uint64(rng.between(1, int64(min(l.paymentNow(payment).Summary().Whole.Lo, 1<<20)+1))))
@@ -174,7 +174,7 @@ func (r *refundCopy) step() {
 func (r *refundCopy) overtake() {
 	l, q := r.l, r.request
 	other := pick(l.refunder.rng, l.w.clients)
-	small := &refundRequest{Request: refund.Request{ID: l.newID(), Total: ledger.Units(1)}, payment: q.payment, overtaken: true}
+	small := &refundRequest{ID: l.newID(), Total: ledger.Units(1), payment: q.payment, overtaken: true}
 	boot := r.c.boot
 	small.then = func() {
 		l.beginCopy(other, q, 0)

@@ -97,8 +97,8 @@ func (n *nemesis) askToReplace() {
 		}
 		for _, t := range n.w.serversOf(s.shard) {
 			t.receive(input{Conn: operatorConn, Message: &wire.AdminRequest{
-				Header: wire.Header{Request: s.attempt, Shard: s.shard, Placement: n.w.check.truthFollowedBy(t).version()},
-				Kind:   wire.AdminReplace, Body: body,
+				Request: s.attempt, Shard: s.shard, Placement: n.w.check.truthFollowedBy(t).version(),
+				Kind: wire.AdminReplace, Body: body,
 			}})
 		}
 	}

@@ -1,6 +1,7 @@
 package tidy
 
 import (
+	"maps"
 	"regexp"
 	"strings"
 	"testing"
@@ -29,9 +30,7 @@ func bareAtNames(text string) (commands []string) {
 func TestCommandsQuoteAtNames(t *testing.T) {
 	texts := map[string]string{}
 	all := load(t, "../..", func(name, text string) { texts[name] = text })
-	for name, text := range all.others {
-		texts[name] = text
-	}
+	maps.Copy(texts, all.others)
 	for _, f := range all.files {
 		if !f.test {
 			texts[f.path] = strings.Join(f.lines, "\n")

@@ -65,8 +65,8 @@ func isMap(t types.Type) bool {
 	case *types.Map:
 		return true
 	case *types.Interface:
-		for i := range u.NumEmbeddeds() {
-			e := u.EmbeddedType(i)
+		for e := range u.EmbeddedTypes() {
+			e := e
 			if union, ok := e.(*types.Union); ok {
 				e = union.Term(0).Type() // a union that can be ranged over has one underlying type
 			}

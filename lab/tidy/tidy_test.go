@@ -321,7 +321,7 @@ func TestRulesFire(t *testing.T) {
 	for _, f := range all.files {
 		for i, line := range f.lines {
 			_, rules, _ := strings.Cut(line, "// want ")
-			for _, rule := range strings.Fields(rules) {
+			for rule := range strings.FieldsSeq(rules) {
 				want = append(want, fmt.Sprintf("%s:%d: %s", f.path, i+1, rule))
 			}
 		}

@@ -87,7 +87,7 @@ func Fault(ctx context.Context, t *shard.Topology, s shard.ServerID, f transport
 		return err
 	}
 	reply, err := Ask(ctx, server.Addr, &wire.AdminRequest{
-		Header: wire.Header{Request: 1, Shard: cluster.Shard, Placement: shard.FirstVersion}, Kind: wire.AdminFault, Body: body,
+		Request: 1, Shard: cluster.Shard, Placement: shard.FirstVersion, Kind: wire.AdminFault, Body: body,
 	})
 	if err == nil && reply.Status != wire.StatusOK {
 		err = fmt.Errorf("server %s refused the request: %s", s, reply.Text)

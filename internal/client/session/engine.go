@@ -132,7 +132,7 @@ func New(o Options) *Engine {
 	o = o.withDefaults()
 	founding := o.Topology.Founding()
 	e := &Engine{
-		o: o, tables: tables{topology: founding, placement: founding.Map()}, servers: map[shard.ServerID]*route.Server{},
+		o: o, topology: founding, placement: founding.Map(), servers: map[shard.ServerID]*route.Server{},
 		now: 1, load: lane.NewLoad(o.DeadlineTicks), timers: map[uint64][]timer{},
 	}
 	e.wave.repeating = map[ledger.TransferID]*transfer{}

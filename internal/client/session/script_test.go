@@ -287,10 +287,8 @@ func statusText(r *wire.Reply) string {
 }
 
 func wanted(s shard.ServerID, servers []shard.ServerID) bool {
-	for _, x := range servers {
-		if x == s {
-			return true
-		}
+	if slices.Contains(servers, s) {
+		return true
 	}
 	return len(servers) == 0
 }
@@ -388,7 +386,7 @@ func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var w *world
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			for _, line := range strings.Split(strings.TrimSpace(d.Cmd+" "+joinArgs(d)+"\n"+d.Input), "\n") {
+			for line := range strings.SplitSeq(strings.TrimSpace(d.Cmd+" "+joinArgs(d)+"\n"+d.Input), "\n") {
 				f := strings.Fields(line)
 				if len(f) == 0 {
 					continue
@@ -563,7 +561,7 @@ func (w *world) submit(cmd string, args []string) {
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)
 		r := record(w.id(name), 1, 11, 1)
-		m := &wire.FinishRequest{Header: wire.Header{Shard: c.Shard}}
+		m := &wire.FinishRequest{Shard: c.Shard}
 		for _, s := range []shard.ID{1, 2} {
 			m.Blocks = append(m.Blocks, txn.Block{Shard: s, KeyID: 1, Bank: w.bank.Keys.Bank, Votes: []txn.Vote{
 				{ID: r.ID(), Digest: ledger.DigestOf(r), Fact: ledger.FactCommitted},
@@ -573,17 +571,17 @@ func (w *world) submit(cmd string, args []string) {
 	case "lookup":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)
-		w.bank.Handle(to, &wire.StatusRequest{Header: wire.Header{Shard: c.Shard, Placement: w.bank.State(c.Shard).Version()}, IDs: []ledger.TransferID{w.id(name)}, Lookup: true})
+		w.bank.Handle(to, &wire.StatusRequest{Shard: c.Shard, Placement: w.bank.State(c.Shard).Version(), IDs: []ledger.TransferID{w.id(name)}, Lookup: true})
 	case "rawcancel":
 		to := w.servers(args[1:])[0]
 		_, c, _ := w.bank.Topology.Server(to)
-		w.bank.Handle(to, &wire.CancelRequest{Header: wire.Header{Shard: c.Shard}, IDs: []ledger.TransferID{w.id(name)}})
+		w.bank.Handle(to, &wire.CancelRequest{Shard: c.Shard, IDs: []ledger.TransferID{w.id(name)}})
 	case "poison":
 		to := w.servers(args[1:2])[0]
 		_, c, _ := w.bank.Topology.Server(to)
 		r := record(w.id(name), number(args[2]), number(args[3]), number(args[4]))
 		w.bank.Handle(to, &wire.InquireRequest{
-			Header: wire.Header{Shard: c.Shard}, Poison: true, Reason: ledger.ReasonTimedOut,
+			Shard: c.Shard, Poison: true, Reason: ledger.ReasonTimedOut,
 			Items: []wire.Inquiry{{ID: r.ID(), Digest: ledger.DigestOf(r), Participants: []shard.ID{1, 2}}},
 		})
 	case "prepare":
@@ -591,7 +589,7 @@ func (w *world) submit(cmd string, args []string) {
 		_, c, _ := w.bank.Topology.Server(to)
 		r := record(w.id(name), number(args[2]), number(args[3]), number(args[4]))
 		reply := w.bank.Handle(to, &wire.PrepareRequest{
-			Header: wire.Header{Shard: c.Shard}, Records: []ledger.Record{r}, Digests: []ledger.Digest{ledger.DigestOf(r)},
+			Shard: c.Shard, Records: []ledger.Record{r}, Digests: []ledger.Digest{ledger.DigestOf(r)},
 		})
 		v := reply.Blocks[0].Votes[0]
 		fmt.Fprintf(&w.out, "late copy: %s %s\n", v.Fact, v.Reason)

@@ -103,7 +103,7 @@ func TestOverloadIsShed(t *testing.T) {
 	}{{"overload", 1, true}, {"load", 8, false}} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newSlowServer(4 * shedBatch)
-			for tick := uint64(0); tick < 3000; tick++ {
+			for tick := range uint64(3000) {
 				if tick < 2000 && tick%test.every == 0 {
 					s.submit(tick, shedBatch)
 				}
@@ -146,7 +146,7 @@ func TestLatencyStaysLowUnderOverload(t *testing.T) {
 	var queue []*wire.TransferRequest
 	var late []uint64 // latencies in ticks of the commits from tick 500 on
 	n, room := 0, 0
-	for tick := uint64(0); tick < ticks; tick++ {
+	for tick := range uint64(ticks) {
 		// The callers submit their batches.
 		batches := 4 * takes
 		if tick < 100 {

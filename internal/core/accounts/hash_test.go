@@ -13,14 +13,14 @@ func TestHashSeesEveryField(t *testing.T) {
 	seen := map[uint64]int{}
 	for i, a := range []Account{
 		{},
-		{Sums: Sums{DebitsPosted: Units(1)}},
-		{Sums: Sums{DebitsPosted: Amount{Hi: 1}}},
-		{Sums: Sums{CreditsPosted: Units(1)}},
-		{Sums: Sums{CreditsPosted: Amount{Hi: 1}}},
-		{Sums: Sums{DebitsPending: Units(1)}},
-		{Sums: Sums{DebitsPending: Amount{Hi: 1}}},
-		{Sums: Sums{CreditsPending: Units(1)}},
-		{Sums: Sums{CreditsPending: Amount{Hi: 1}}},
+		{DebitsPosted: Units(1)},
+		{DebitsPosted: Amount{Hi: 1}},
+		{CreditsPosted: Units(1)},
+		{CreditsPosted: Amount{Hi: 1}},
+		{DebitsPending: Units(1)},
+		{DebitsPending: Amount{Hi: 1}},
+		{CreditsPending: Units(1)},
+		{CreditsPending: Amount{Hi: 1}},
 		{CreditLine: Units(1)},
 		{CreditLine: Amount{Hi: 1}},
 		{Currency: 1},
@@ -29,8 +29,8 @@ func TestHashSeesEveryField(t *testing.T) {
 		{Bank: true},
 		{Lowered: true},
 		{Version: 1},
-		{Sums: Sums{Held: Units(1)}},
-		{Sums: Sums{Held: Amount{Hi: 1}}},
+		{Held: Units(1)},
+		{Held: Amount{Hi: 1}},
 	} {
 		for id := shard.Account(1); id <= 100; id++ {
 			mix := hashAccount(id, &a)

@@ -71,11 +71,11 @@ func (t *Table) AddFounding(numbers shard.Range, balance uint64, c shard.Currenc
 	t.SetFounding(numbers)
 	t.grow(t.founding)
 	for slot := range t.founding {
-		t.Edit(slot).Account = Account{Sums: Sums{CreditsPosted: Units(balance)}, Currency: c}
+		t.Edit(slot).Account = Account{CreditsPosted: Units(balance), Currency: c}
 	}
 	var total Amount
 	total.Hi, total.Lo = bits.Mul64(uint64(t.founding), balance)
-	t.Add(Account{Sums: Sums{DebitsPosted: total}, Currency: c, Bank: true}, Identity{Number: shard.World})
+	t.Add(Account{DebitsPosted: total, Currency: c, Bank: true}, Identity{Number: shard.World})
 	return total
 }
 

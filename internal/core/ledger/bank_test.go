@@ -468,7 +468,7 @@ func TestRandomOperationsMatchTheReference(t *testing.T) {
 					require.Equal(t, retry, got.Code == ResultChanged, "%+v again: %+v", o, got)
 				} else {
 					require.Equal(t, ResultChanged, got.Code, "%+v", o)
-					b.names = append(b.names, Named{Name: o.Name, Number: got.Account, Account: Account{Currency: o.Currency, CreditLine: o.CreditLine}})
+					b.names = append(b.names, Named{Name: o.Name, Number: got.Account, Currency: o.Currency, CreditLine: o.CreditLine})
 					b.currency[got.Account], b.line[got.Account] = o.Currency, o.CreditLine.Big()
 				}
 			case n == 3 && len(b.names) > 0: // change an account's settings

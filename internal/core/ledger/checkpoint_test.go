@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -121,9 +122,7 @@ func TestCheckpointAndLaterEntriesGiveTheSameState(t *testing.T) {
 			if frozen != nil && rng.IntN(3) == 0 && frozen.Step(1) {
 				c := pages.take(frozen)
 				now := pagesOfCheckpoints{}
-				for n, data := range pages {
-					now[n] = data
-				}
+				maps.Copy(now, pages)
 				c.Page = func(n uint32) ([]byte, error) { return now[n], nil }
 				points, frozen = append(points, kept{index: frozen.Index, rows: frozen.Rows, saved: c}), nil
 			}

@@ -112,7 +112,7 @@ func (s *State) settingsAfter(t *Timeline, counts func(*Row) bool) (v PastSettin
 		return v, false
 	}
 	if now.Version == 0 {
-		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine, Cap: t.cap}}, true
+		return PastSettings{Account: a, CreditLine: now.CreditLine, Cap: t.cap}, true
 	}
 	var row Row
 	for lo, hi := uint32(0), now.Version; lo < hi; {

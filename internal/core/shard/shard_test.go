@@ -265,7 +265,7 @@ func TestValidTopologiesHaveMaps(t *testing.T) {
 		}
 
 		// They also agree on the numbered accounts, and on how many there are.
-		for a := Account(0); a < 30; a++ {
+		for a := range Account(30) {
 			id, ok := topology.ShardOf(a)
 			byMap, okMap := m.Shard(a)
 			require.Equal(t, byMap, id, "account %d", a)

@@ -129,7 +129,7 @@ func TestCoordinator(t *testing.T) {
 		d.MaybeScanArgs(t, "parts", &parts)
 		c := coordinatorOf(d.HasArg("recovery"), parts...)
 		out := showActions(c.Start(nil))
-		for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
+		for line := range strings.SplitSeq(strings.TrimSpace(d.Input), "\n") {
 			f := strings.Fields(line)
 			switch {
 			case len(f) == 0:

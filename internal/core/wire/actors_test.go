@@ -33,7 +33,7 @@ func TestActorsInFrames(t *testing.T) {
 		"invalid UTF-8": {by("\xff"), false},
 		"out of order":  {slices.Concat(by("ann"), by("bob")), false},
 	} {
-		frame := Append(nil, &CancelRequest{Header: Header{Actors: c.actors}})
+		frame := Append(nil, &CancelRequest{Actors: c.actors})
 		m, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame)))
 		if !c.valid {
 			require.Error(t, err, name)

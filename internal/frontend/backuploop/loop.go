@@ -120,8 +120,7 @@ func needsOperator(err error) bool {
 }
 
 func codeOf(err error) string {
-	var e *client.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		return e.Code
 	}
 	return client.CodeInternal

@@ -165,8 +165,7 @@ func NewRootCmd(a *app.App) *cobra.Command {
 			return app.UnknownSubcommand(cmd, words)
 		}
 		message := err.Error()
-		var bad *pflag.InvalidValueError
-		if errors.As(err, &bad) {
+		if bad, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToInt", "KEY=NUMBER", 1)
 			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
 		}

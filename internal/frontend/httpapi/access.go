@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
@@ -422,9 +423,7 @@ func (a *API) serveUnmatched(w http.ResponseWriter, r *http.Request) {
 
 // write sends the problem as the response.
 func (p *Problem) write(w http.ResponseWriter) {
-	for name, values := range p.GetHeaders() {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), p.GetHeaders())
 	w.Header().Set("Content-Type", problemContentType)
 	w.WriteHeader(p.Status)
 	_ = newEncoder(w).Encode(p) // the caller may have disconnected

@@ -205,7 +205,7 @@ func readLine(who bank.Caller, text []byte) (o bank.Order, err error) {
 	if p, wrong := errors.AsType[*Problem](checkParts(l.Parts)); wrong {
 		return o, errors.New(p.Detail)
 	}
-	o = bank.Order{Parts: l.Parts, Note: noteOf(l.Reference, l.Date, l.Metadata), Terms: bank.Terms{EffectiveDate: l.EffectiveDate, Overdraw: l.Overdraw, Forced: l.Force}}
+	o = bank.Order{Parts: l.Parts, Note: noteOf(l.Reference, l.Date, l.Metadata), EffectiveDate: l.EffectiveDate, Overdraw: l.Overdraw, Forced: l.Force}
 	o.Conditions = l.Conditions
 	if o.ID, err = who.TransferID(l.ID); err != nil {
 		return o, err

@@ -93,7 +93,7 @@ func TestReportsAndTheirFiles(t *testing.T) {
 	// The reports show the sale, and refuse invalid parameters.
 	trial := get[client.TrialBalance](c, "/v1/books/trial-balance"+period+"&groups=dora:*,ann:*")
 	want := client.TrialLine{Name: "dora:*", Kind: "group", Type: client.Liability, Currency: "EUR",
-		TrialSums: client.TrialSums{OpeningDebit: "0", OpeningCredit: "5000", Debits: "1190", Credits: "0", ClosingDebit: "0", ClosingCredit: "3810"}}
+		OpeningDebit: "0", OpeningCredit: "5000", Debits: "1190", Credits: "0", ClosingDebit: "0", ClosingCredit: "3810"}
 	require.Len(t, trial.Currencies, 1)
 	require.Contains(t, trial.Currencies[0].Lines, want)
 	c.want("clerk", "GET /v1/books/income-statement"+period, "", 200, `"net_income":"1000"`)

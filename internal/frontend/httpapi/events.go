@@ -31,7 +31,7 @@ type EventFilter struct {
 
 // query returns the query for the events after a position. Its wait ends with stop.
 func (f *EventFilter) query(stop context.Context, after string, limit int, wait time.Duration) bank.EventQuery {
-	q := bank.EventQuery{EventQuery: client.EventQuery{After: after, AllowUnnamed: f.AllowUnnamed}, Limit: limit, Wait: wait, Stop: stop.Done()}
+	q := bank.EventQuery{After: after, AllowUnnamed: f.AllowUnnamed, Limit: limit, Wait: wait, Stop: stop.Done()}
 	for _, t := range f.Types {
 		q.Types = append(q.Types, client.EventType(t))
 	}

@@ -58,7 +58,7 @@ func TestEmptyPageSaysIfMoreRowsFollow(t *testing.T) {
 // each retry would start at a later "now".
 func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
 	busy := &feed{events: []client.Events{{Next: "a"}, oneEvent("b")}}
-	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Unrestricted(), bank.EventQuery{EventQuery: client.EventQuery{After: client.Now}})
+	page, err := bank.New(busy, nil).EventPage(t.Context(), bank.Unrestricted(), bank.EventQuery{After: client.Now})
 	require.NoError(t, err)
 	require.Empty(t, page.Events)
 	require.Equal(t, "a", page.Next)

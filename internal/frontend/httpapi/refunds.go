@@ -66,7 +66,7 @@ func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[bank.Paym
 func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) {
 	b := &in.Body
 	o = bank.RefundOrder{Payment: in.ID, From: in.From, Amount: bank.Amount{All: b.All}, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}, Conditions: b.Conditions, CompanyParts: b.CompanyParts}
+		EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force, Conditions: b.Conditions, CompanyParts: b.CompanyParts}
 	if _, err = validID(who.TransferID(in.ID)); err == nil {
 		o.ID, err = validID(who.TransferID(in.Refund))
 	}

@@ -93,8 +93,8 @@ func (in *SearchFilter) check(ctx context.Context) error {
 }
 
 func (in *SearchFilter) search() (bank.Search, error) {
-	s := bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
-		Owner: in.Owner, Actor: in.Actor, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
+	s := bank.Search{AccountName: in.Account, Related: in.Related, Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
+		Owner: in.Owner, Actor: in.Actor, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}
 	s.AllowPartial = in.AllowPartial
 	s.Currency = client.Currency(in.Currency)
 	var err error

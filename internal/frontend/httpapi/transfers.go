@@ -81,7 +81,7 @@ func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[bank.Pa
 	// The transfer continues if the caller disconnects, because the clusters would otherwise have
 	// to recover it. The client's deadline still limits it.
 	p, err := a.payments.Pay(context.WithoutCancel(ctx), who, bank.Order{ID: id, Parts: b.Parts, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}, Conditions: b.Conditions})
+		EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force, Conditions: b.Conditions})
 	return answerFor(in.ID, p, err)
 }
 

@@ -34,8 +34,8 @@ func TestRowsOfReports(t *testing.T) {
 		{Name: "@world", Kind: client.LineCompany, Type: client.Asset, Currency: "EUR", TrialSums: sums("1000", "0")},
 		{Name: "*:wallet", Kind: client.LineGroup, Type: client.Liability, Currency: "EUR", TrialSums: sums("0", "750")},
 		{Name: "@fees", Kind: client.LineCompany, Type: client.Revenue, Currency: "EUR", TrialSums: sums("0", "250")},
-	}}}}
-	trial.ReportHead = client.ReportHead{From: "2026-03-01", To: "2026-03-31", Closed: true, KnownAt: time.Date(2026, 4, 2, 9, 0, 0, 1, time.UTC)}
+	}}},
+		ReportHead: client.ReportHead{From: "2026-03-01", To: "2026-03-31", Closed: true, KnownAt: time.Date(2026, 4, 2, 9, 0, 0, 1, time.UTC)}}
 	wantTable(t, TrialBalance, booksFormat.TrialBalance(&trial), `
 EUR,asset,company,@world,0.00,0.00,10.00,0.00,10.00,0.00,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
 EUR,liability,group,*:wallet,0.00,0.00,0.00,7.50,0.00,7.50,2026-03-01,2026-03-31,true,2026-04-02T09:00:00.000000001Z
@@ -94,7 +94,7 @@ func TestHledgerReadsTheJournal(t *testing.T) {
 		journalPayment("d", "", "@rent", client.Expense, "JPY"),
 		journalPayment("e", "Müller", "@capital", client.Equity, "EUR"),
 	}} {
-		if err := w.WritePage(&client.JournalPage{ReportHead: client.ReportHead{From: "2026-01-01", To: "2026-12-31", TimeZone: "UTC"}, Payments: payments}); err != nil {
+		if err := w.WritePage(&client.JournalPage{From: "2026-01-01", To: "2026-12-31", TimeZone: "UTC", Payments: payments}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -57,7 +57,7 @@ func runCards(t *testing.T, f *fakeIssuer, rate float64) (all report.Bench, auth
 }
 
 func TestAPurchaseCountsOnceAndItsAuthorizationSeparately(t *testing.T) {
-	f := &fakeIssuer{fakeSystem: fakeSystem{result: committed}}
+	f := &fakeIssuer{result: committed}
 	all, authorizations := runCards(t, f, 0)
 	if all.Committed != f.captures-1 { // the last purchase ends after the window
 		t.Errorf("%d transfers for %d captures; want one transfer fewer than captures", all.Committed, f.captures)
@@ -71,7 +71,7 @@ func TestAPurchaseCountsOnceAndItsAuthorizationSeparately(t *testing.T) {
 }
 
 func TestAnAuthorizationsLatencyBeginsWhenItWasDue(t *testing.T) {
-	f := &fakeIssuer{fakeSystem: fakeSystem{result: committed, stall: time.Second}}
+	f := &fakeIssuer{result: committed, stall: time.Second}
 	_, authorizations := runCards(t, f, 100)
 	if authorizations.LatencyUs.P95 < 500_000 {
 		t.Errorf("a stall of half the run is hidden: %+v", authorizations.LatencyUs)
@@ -79,7 +79,7 @@ func TestAnAuthorizationsLatencyBeginsWhenItWasDue(t *testing.T) {
 }
 
 func TestADeclinedPurchaseIsNotCaptured(t *testing.T) {
-	f := &fakeIssuer{fakeSystem: fakeSystem{result: client.Result{Outcome: client.Aborted, Reason: "no_debits"}}}
+	f := &fakeIssuer{result: client.Result{Outcome: client.Aborted, Reason: "no_debits"}}
 	all, authorizations := runCards(t, f, 0)
 	require.Zero(t, f.adjustments)
 	require.Zero(t, f.captures)

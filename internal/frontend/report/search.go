@@ -62,8 +62,8 @@ func FoundPayment(p *bank.Payment) FoundItem {
 // FoundHold converts a hold that a search has found.
 func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, UUID: h.UUID, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
-		Parts:    []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
-		Details:  bank.Details{SenderText: h.SenderText, Terms: bank.Terms{Forced: h.Forced}, Actor: h.Actor},
+		Parts:      []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
+		SenderText: h.SenderText, Forced: h.Forced, Actor: h.Actor,
 		EndActor: h.EndActor, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
 	if !h.Info.Placed() {
 		out.Time = h.RefusedAt

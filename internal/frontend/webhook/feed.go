@@ -45,7 +45,7 @@ func FeedOf(b *bank.Bank) Feed {
 	return func(ctx context.Context, q FeedQuery) (FeedPage, error) {
 		who := bank.Unrestricted()
 		who.Owner = q.Owner
-		got, err := b.EventPage(ctx, who, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types, AllowUnnamed: q.AllowUnnamed}, Wait: q.Wait})
+		got, err := b.EventPage(ctx, who, bank.EventQuery{After: q.After, Types: q.Types, AllowUnnamed: q.AllowUnnamed, Wait: q.Wait})
 		if err != nil {
 			return FeedPage{Resume: got.Resume}, err
 		}

@@ -51,7 +51,7 @@ func TestPowerFailureRepeatsAtMostOneEvent(t *testing.T) {
 	// Deliver all events, with about one sync each.
 	var feed fakeFeed
 	feed.add(events)
-	d := &delivery{Endpoint: Endpoint{Name: "a", url: unusedURL}, feed: feed.read, positions: p, transport: r, log: slog.New(slog.DiscardHandler)}
+	d := &delivery{Name: "a", url: unusedURL, feed: feed.read, positions: p, transport: r, log: slog.New(slog.DiscardHandler)}
 	syncs = 0
 	again, err := d.sendPage(t.Context())
 	require.NoError(t, err)

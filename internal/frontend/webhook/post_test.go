@@ -13,7 +13,7 @@ import (
 func TestASilentHTTP2ConnectionCostsOneAttempt(t *testing.T) {
 	transport := newTransport()
 	outage := memnet.SilentHTTP2Outage(t, transport, func(url string) error {
-		d := &delivery{Endpoint: Endpoint{url: url}, transport: transport}
+		d := &delivery{url: url, transport: transport}
 		return d.post(context.Background(), FeedEvent{ID: "evt_1", JSON: []byte("{}")})
 	})
 	require.Less(t, outage, requestTimeout+2*time.Second)

@@ -56,7 +56,7 @@ func (p pin) serverName() string { return "bank-" + hex.EncodeToString(p[:16]) }
 
 // New derives a bank's Authority. ring must have at least one key.
 func New(ring *txn.KeyRing) *Authority {
-	a := &Authority{Verifier: Verifier{Bank: ring.Bank}}
+	a := &Authority{Bank: ring.Bank}
 	for i := range ring.Keys {
 		secret := &ring.Keys[i].Secret
 		// The string is not an import path, and must never change: all tokens would become invalid.

@@ -60,7 +60,7 @@ func TestWriterWritesTheRest(t *testing.T) {
 	c := newConn(near, bufio.NewReader(near), 256<<20)
 	const n = 200
 	for i := range n {
-		require.NoError(t, c.Send(&wire.AdminRequest{Header: wire.Header{Request: uint64(i)}, Body: make([]byte, 100_000)}))
+		require.NoError(t, c.Send(&wire.AdminRequest{Request: uint64(i), Body: make([]byte, 100_000)}))
 		if i == n/2 {
 			require.NotZero(t, c.charged(), "the socket took 10 MB that nobody read")
 			go c.writeLoop()

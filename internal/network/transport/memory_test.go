@@ -18,12 +18,12 @@ func finish(bytes int, seed byte) *wire.FinishRequest {
 	for i := range votes {
 		votes[i].ID = ledger.TransferID{seed, byte(i), byte(i >> 8), byte(i >> 16)}
 	}
-	return &wire.FinishRequest{Header: wire.Header{Request: uint64(seed)}, Blocks: []txn.Block{{Bank: txn.BankID{seed}, Shard: 1, Votes: votes}}}
+	return &wire.FinishRequest{Request: uint64(seed), Blocks: []txn.Block{{Bank: txn.BankID{seed}, Shard: 1, Votes: votes}}}
 }
 
 // prepare returns a PREPARE of roughly size bytes, with content that depends on seed.
 func prepare(size int, seed byte) *wire.PrepareRequest {
-	m := &wire.PrepareRequest{Header: wire.Header{Request: uint64(seed)}}
+	m := &wire.PrepareRequest{Request: uint64(seed)}
 	for i := range size / (ledger.RecordSize + len(ledger.Digest{})) {
 		m.Records = append(m.Records, ledger.Transfer{ID: ledger.TransferID{seed, byte(i), byte(i >> 8)}, Amount: ledger.Units(uint64(seed))}.Record())
 		m.Digests = append(m.Digests, ledger.Digest{seed, byte(i), byte(i >> 8)})
@@ -36,7 +36,7 @@ func prepare(size int, seed byte) *wire.PrepareRequest {
 func mixedRequests(seed byte) (ms []wire.Message) {
 	for _, size := range []int{200, 3 * keptBufferBytes} {
 		ms = append(ms, prepare(size, seed), finish(size, seed),
-			&wire.AdminRequest{Header: wire.Header{Request: uint64(seed)}, Kind: "k", Body: bytes.Repeat([]byte{seed}, size)})
+			&wire.AdminRequest{Request: uint64(seed), Kind: "k", Body: bytes.Repeat([]byte{seed}, size)})
 	}
 	return ms
 }

@@ -136,7 +136,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		for i, m := range requests() {
 			wire.HeaderOf(m).Request = uint64(i)
 			why := Refusal("tester", right, m)
-			claim := ledger.Actors{{Actor: ledger.Actor{Via: "admin", By: "ann"}}}
+			claim := ledger.Actors{{Via: "admin", By: "ann"}}
 			if wire.Attributed(m) {
 				wire.HeaderOf(m).Actors = claim
 			}
@@ -270,7 +270,7 @@ func TestFramesOfAllSizesPassThroughTLS(t *testing.T) {
 	sizes := []int{0, 1, 1000, 16 << 10, 16<<10 + 1, keptBufferBytes, 1 << 20, 7 << 20}
 	var want []wire.Message
 	for i, size := range slices.Concat(sizes, sizes) {
-		m := &wire.AdminRequest{Header: wire.Header{Request: uint64(i)}, Kind: wire.AdminStatus}
+		m := &wire.AdminRequest{Request: uint64(i), Kind: wire.AdminStatus}
 		if size > 0 {
 			m.Body = make([]byte, size)
 			m.Body[size-1] = byte(i)

@@ -253,8 +253,7 @@ func wantClosed(t *testing.T, nc net.Conn) {
 	t.Helper()
 	nc.SetReadDeadline(time.Now().Add(wait))
 	_, err := io.Copy(io.Discard, nc)
-	var timeout net.Error
-	if errors.As(err, &timeout) {
+	if timeout, ok := errors.AsType[net.Error](err); ok {
 		require.False(t, timeout.Timeout(), "the connection is still open")
 	}
 }
@@ -293,7 +292,7 @@ func dialClient(t *testing.T, s *testServer) *Conn {
 func TestClientAsksAndIsAnswered(t *testing.T) {
 	s := start(t, 1, nil)
 	c := dialClient(t, s)
-	ask := &wire.AdminRequest{Header: wire.Header{Request: 3, Shard: 1}, Kind: wire.AdminStatus}
+	ask := &wire.AdminRequest{Request: 3, Shard: 1, Kind: wire.AdminStatus}
 	require.NoError(t, c.Send(ask))
 	a := s.in.next(t)
 	require.Equal(t, ask, a.m)
@@ -422,7 +421,7 @@ func TestIdleClientsAreEvictedFirst(t *testing.T) {
 	}
 	ask := func(c *Conn) uint64 {
 		t.Helper()
-		require.NoError(t, c.Send(&wire.StatusRequest{Header: wire.Header{Request: 1}}))
+		require.NoError(t, c.Send(&wire.StatusRequest{Request: 1}))
 		for {
 			if got := s.in.next(t); got.m != nil {
 				return got.conn

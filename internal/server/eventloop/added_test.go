@@ -22,7 +22,7 @@ func (s *site) enlarge(size int) {
 	var added []shard.AddedServer
 	for i := range size - len(s.servers(1)) {
 		id := s.topology.LastServer() + 1 + shard.ServerID(i)
-		added = append(added, shard.AddedServer{Shard: 1, Server: shard.Server{ID: id, Addr: fmt.Sprintf("127.0.0.1:%d", 9000+id)}})
+		added = append(added, shard.AddedServer{Shard: 1, ID: id, Addr: fmt.Sprintf("127.0.0.1:%d", 9000+id)})
 	}
 	var err error
 	s.topology, err = s.topology.WithAdded(added)

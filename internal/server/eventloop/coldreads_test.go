@@ -31,7 +31,7 @@ func searchFor(q serverapi.SearchQuery) wire.Message {
 }
 
 func metadataList() wire.Message {
-	return strong(query.Accounts, query.AccountsArgs{AccountList: query.AccountList{Options: query.AccountOptions{Metadata: true}}})
+	return strong(query.Accounts, query.AccountsArgs{Options: query.AccountOptions{Metadata: true}})
 }
 
 // coldQuery is a request for a page of old things.
@@ -47,20 +47,20 @@ func (s *coldSite) queries() []coldQuery {
 	paid := coldID(coldPayment, 7)
 	const now = 1
 	report := query.ReportArgs{Query: query.Encode(serverapi.ReportQuery{
-		Span: ledger.Span{To: 60000, KnownNs: 1}, End: s.lead.state().RowCount(), Limit: 100,
+		To: 60000, KnownNs: 1, End: s.lead.state().RowCount(), Limit: 100,
 	})}
 	accountEvents := []string{serverapi.EventAccountOpened, serverapi.EventAccountChanged}
 	return []coldQuery{
 		{name: "statement", request: strong(query.Statement, query.StatementArgs{Account: 1}), each: "private"},
 		{name: "statement with holds", request: strong(query.Statement, query.StatementArgs{Account: 5}), each: "hold_ended"},
-		{name: "period", request: strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Interval{FromNs: 0, ToNs: 2}}), each: "private"},
+		{name: "period", request: strong(query.Period, query.PeriodArgs{Account: 1, Period: query.Interval{FromNs: 0, ToNs: 2}}), each: "private"},
 		{name: "payment", request: strong(query.Transfer, query.ByID{ID: paid})},
 		{name: "payment with its refunds", request: strong(query.Transfer, query.ByID{ID: paid, WithRefunds: true})},
 		{name: "capture", request: strong(query.Transfer, query.ByID{ID: coldID(coldCapture, 7)})},
 		{name: "refunds", request: strong(query.Refunds, query.ByID{ID: refundedPayment().ID()}), each: "refund_of"},
-		{name: "payer's holds", request: strong(query.Holds, query.HoldsArgs{AccountPage: query.AccountPage{Account: 5}}), each: "private"},
+		{name: "payer's holds", request: strong(query.Holds, query.HoldsArgs{Account: 5}), each: "private"},
 		{name: "payee's holds", request: strong(query.HoldsFor, query.AccountPage{Account: 6}), each: "private"},
-		{name: "adjustments", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldHold, 0), AccountPage: query.AccountPage{Limit: 100}}), each: "increase"},
+		{name: "adjustments", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldHold, 0), Limit: 100}), each: "increase"},
 		{name: "ended hold", request: strong(query.Holds, query.HoldsArgs{ID: coldID(coldEndedHold, 7)})},
 		{name: "metadata", request: metadataList(), each: "private"},
 		{name: "account changes", request: strong(query.AccountChanges, query.AccountPage{Account: 1}), each: "version"},
@@ -370,7 +370,7 @@ func TestAnswersLackTextErasedMeanwhile(t *testing.T) {
 	skip.Slow(t)
 	for name, m := range map[string]wire.Message{
 		"statement": strong(query.Statement, query.StatementArgs{Account: 1}),
-		"period":    strong(query.Period, query.PeriodArgs{StatementArgs: query.StatementArgs{Account: 1}, Period: query.Interval{FromNs: 0, ToNs: 2}}),
+		"period":    strong(query.Period, query.PeriodArgs{Account: 1, Period: query.Interval{FromNs: 0, ToNs: 2}}),
 		"payment":   strong(query.Transfer, query.ByID{ID: coldID(coldPayment, 0)}),
 		"holds":     strong(query.HoldsFor, query.AccountPage{Account: 6}),
 		"metadata":  metadataList(),

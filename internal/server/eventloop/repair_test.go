@@ -249,7 +249,7 @@ func TestOldPrepareNeedsItsVote(t *testing.T) {
 		return &wire.PrepareRequest{Records: op, Digests: []ledger.Digest{op.Digest()}}
 	}
 	s.commit(ledger.Command{
-		Kind: ledger.CmdTransfer, Records: paymentBetween(2, 3, 1), Actors: ledger.Actors{{Actor: ledger.Actor{Via: "shop"}}},
+		Kind: ledger.CmdTransfer, Records: paymentBetween(2, 3, 1), Actors: ledger.Actors{{Via: "shop"}},
 	})
 	s.ask(s.leader(2), prepare())
 	s.request(&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{1}}) // commits the payment

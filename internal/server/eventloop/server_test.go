@@ -167,7 +167,7 @@ func TestSingleServerStepsFromStartToStop(t *testing.T) {
 	h.steps = nil
 	record := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
 	h.inbox = []Input{{Conn: 7, Message: &wire.TransferRequest{
-		Header: wire.Header{Request: 1, Shard: 1, Placement: shard.FirstVersion}, Records: []ledger.Record{record},
+		Request: 1, Shard: 1, Placement: shard.FirstVersion, Records: []ledger.Record{record},
 	}}}
 	b.run()
 	h.want("write 1, sync true", "answer 7", "write 0, sync false")
@@ -228,7 +228,7 @@ func TestClientsAreToldWhatAStartWaitsFor(t *testing.T) {
 	b := newBank(t, 3)
 	h := b[1]
 	h.runSteps(func(raftgroup.Send) {})
-	h.server.Take([]Input{{Conn: 7, Message: &wire.StatusRequest{Header: wire.Header{Request: 9}}}})
+	h.server.Take([]Input{{Conn: 7, Message: &wire.StatusRequest{Request: 9}}})
 	var got *wire.Reply
 	h.runSteps(func(s raftgroup.Send) {
 		if s.Conn == 7 {

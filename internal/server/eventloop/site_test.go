@@ -371,7 +371,7 @@ func (s *site) pay(ticks int) {
 			p := ledger.Transfer{ID: ledger.TransferID{1, byte(s.payments), byte(s.payments >> 8)}, Debit: payer, Credit: payer + 1, Amount: ledger.Units(1)}
 			s.sent[s.payments] = p
 			n.inbox = append(n.inbox, Input{Conn: 7, Message: &wire.TransferRequest{
-				Header: wire.Header{Request: s.payments, Shard: c.Shard, Placement: n.state().Version()}, Records: []ledger.Record{p.Record()},
+				Request: s.payments, Shard: c.Shard, Placement: n.state().Version(), Records: []ledger.Record{p.Record()},
 			}})
 		}
 		s.tick(1)

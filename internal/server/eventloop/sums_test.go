@@ -37,8 +37,8 @@ func newSummedSite(t *testing.T, servers int) *agedSite {
 func (s *agedSite) turnover() (debits int64, pages int) {
 	s.t.Helper()
 	leader := s.leader(1)
-	q := serverapi.ReportQuery{End: summedBlocks * summedRows}
-	q.Span = ledger.Span{To: math.MaxUint16, KnownNs: leader.state().FinalBeforeNs() - 1}
+	q := serverapi.ReportQuery{End: summedBlocks * summedRows,
+		Span: ledger.Span{To: math.MaxUint16, KnownNs: leader.state().FinalBeforeNs() - 1}}
 	for ; pages == 0 || q.Row != 0; pages++ {
 		request := query.TrialBalance.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false)
 		s.until("the page is read", func() bool { return s.ask(leader, request).Status == wire.StatusOK })

@@ -229,7 +229,7 @@ func TestRepliesAreWithheldDuringAnAudit(t *testing.T) {
 			// Another shard's leader asks a follower.
 			other := b.leader(2)
 			b.replicas[follower].StepPeer(other, b.copied(&wire.InquireRequest{
-				Header: wire.Header{Request: 77, Shard: 1, Placement: 1}, Items: []wire.Inquiry{inquiryOf(cross, 1, 2)},
+				Request: 77, Shard: 1, Placement: 1, Items: []wire.Inquiry{inquiryOf(cross, 1, 2)},
 			}))
 			peerAnswers := 0
 			b.drop = func(l envelope) bool {

@@ -96,7 +96,7 @@ func TestTicketThatTheLeaderHasNotIssuedIsStale(t *testing.T) {
 func TestReadOnlyLookupLeavesNoMark(t *testing.T) {
 	b := newBank(t).boot()
 	ticket := b.ticketOfC1()
-	m := &wire.StatusRequest{Header: wire.Header{Request: 1000, Shard: 1, Placement: b.version}, IDs: []ledger.TransferID{id(1)}, Lookup: true}
+	m := &wire.StatusRequest{Request: 1000, Shard: 1, Placement: b.version, IDs: []ledger.TransferID{id(1)}, Lookup: true}
 	m.ReadOnly = true
 	b.replicas[b.leader(1)].StepClient(1, m)
 	b.settle()

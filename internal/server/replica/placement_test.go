@@ -189,7 +189,7 @@ func TestNewerCertificateIsIgnored(t *testing.T) {
 	b.wantWrongShard("FINISH of a newer version", b.ask(b.leader(2), &wire.FinishRequest{Blocks: tombstone}), 1)
 	stripped := slices.Clone(tombstone)
 	stripped[0].Placement = 0
-	b.ask(b.leader(2), &wire.FinishRequest{Header: wire.Header{Placement: 1}, Blocks: append(stripped, tombstone...)})
+	b.ask(b.leader(2), &wire.FinishRequest{Placement: 1, Blocks: append(stripped, tombstone...)})
 	b.wantBalances(map[shard.Account]string{1001: "10 out 5"})
 
 	// It also ignores it once it has the new table.
@@ -276,7 +276,7 @@ func TestInquiryFetchesTheTable(t *testing.T) {
 	rec := transfer{id: 1, from: 1001, to: 600, amount: 5}.record()
 	b.keepTablesFrom(2)
 	b.split(1)
-	b.ask(b.leader(2), &wire.PrepareRequest{Header: wire.Header{Placement: 1}, Records: []ledger.Record{rec}, Digests: prepareOf(rec).Digests})
+	b.ask(b.leader(2), &wire.PrepareRequest{Placement: 1, Records: []ledger.Record{rec}, Digests: prepareOf(rec).Digests})
 	b.until("C2 has the table", int(b.timing.InquireTicks)+2, func() bool { return b.versionOf(2) == 2 })
 	b.wantUnknown(1, 1)
 }
@@ -292,7 +292,7 @@ func TestTableRequest(t *testing.T) {
 	require.Equal(t, wire.StatusNotLeader, b.ask(4+(b.leader(2)-3)%3, read()).Status, "a follower that is behind")
 
 	// It refuses a table that is altered, unsigned, or signed by another bank.
-	table := b.ask(b.leader(1), &wire.AdminRequest{Header: wire.Header{Placement: 1}, Kind: wire.AdminStatus}).Table
+	table := b.ask(b.leader(1), &wire.AdminRequest{Placement: 1, Kind: wire.AdminStatus}).Table
 	forged := table
 	forged.Splits = []shard.Split{{Parent: 3, Child: 4, Servers: table.Splits[0].Servers}}
 	other := &txn.KeyRing{Bank: txn.BankID{9}, Keys: b.keys.Keys}

@@ -26,7 +26,7 @@ func newPooledReads() *pooledReads {
 
 func (p *pooledReads) read(name string, conn uint64, items int) *job {
 	return &job{
-		origin: origin{calls: []call{{conn: conn}}}, owner: owner{holder: quota.HolderOf("", conn)}, items: items,
+		calls: []call{{conn: conn}}, owner: owner{holder: quota.HolderOf("", conn)}, items: items,
 		run: func(*ledger.Archive) {}, done: func() { p.done = append(p.done, name) },
 	}
 }

@@ -162,7 +162,7 @@ func TestCancelsOfUnknownIDsAreRateLimited(t *testing.T) {
 	rows := func() uint64 { return b.replicas[lead].state.RowCount() }
 	before, n := rows(), 0
 	cancel := func(conn uint64, count int) wire.Status {
-		m := &wire.CancelRequest{Header: wire.Header{Shard: 1, Placement: 1}}
+		m := &wire.CancelRequest{Shard: 1, Placement: 1}
 		for range count {
 			n++
 			m.IDs = append(m.IDs, ledger.TransferID{9, byte(n >> 16), byte(n >> 8), byte(n)})

@@ -192,7 +192,7 @@ func TestInvalidQueriesAreRefused(t *testing.T) {
 		{"another account's cursor", lead, *query.Statement.With(query.StatementArgs{Account: 4, Cursor: page.Next}).Message(wire.Header{}, false), wire.StatusBadRequest},
 		{"a strong statement at a follower", follower, *query.Statement.With(query.StatementArgs{Account: 3}).Message(wire.Header{}, true), wire.StatusNotLeader},
 		{"a strong transfer query at a follower", follower, wire.QueryRequest{Kind: query.Transfer.Number, Strong: true}, wire.StatusNotLeader},
-		{"another shard", lead, wire.QueryRequest{Header: wire.Header{Shard: 2}, Kind: query.Transfer.Number}, wire.StatusWrongShard},
+		{"another shard", lead, wire.QueryRequest{Shard: 2, Kind: query.Transfer.Number}, wire.StatusWrongShard},
 	} {
 		r := b.ask(c.server, &c.m)
 		require.Equal(t, c.want, r.Status, c.name)

@@ -50,7 +50,7 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 	switch m.Status {
 	case wire.StatusWrongShard:
 		if m.Table.Version() < r.smap.Version() { // the other shard is behind: send it the table, under the inquiry's request number
-			r.out.Send(from, &wire.TableRequest{Header: wire.Header{Request: m.Request, Shard: asked, Placement: r.smap.Version()}, Table: r.table})
+			r.out.Send(from, &wire.TableRequest{Request: m.Request, Shard: asked, Placement: r.smap.Version(), Table: r.table})
 		}
 	case wire.StatusOK:
 		if len(m.Table.Splits) > 0 { // this acknowledges the table sent above
@@ -83,7 +83,7 @@ func (r *Replica) drainParticipant() {
 	for _, a := range e.Asks {
 		r.Group.Counters["inquiries"] += uint64(len(a.Items))
 		r.sendToShard(a.Shard, &wire.InquireRequest{
-			Header: wire.Header{Request: a.Seq, Shard: a.Shard, Placement: r.smap.Version()},
+			Request: a.Seq, Shard: a.Shard, Placement: r.smap.Version(),
 			Poison: a.Poison, Reason: ledger.ReasonTimedOut, Items: a.Items,
 		})
 	}

@@ -80,7 +80,7 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	}
 
 	// C1 keeps the refunds, and lists all but the aborted one.
-	want := serverapi.RefundLeg{Part: serverapi.Part{From: 1003, To: 3, Amount: api.Units(10)}, Keeper: 1, Kept: true,
+	want := serverapi.RefundLeg{From: 1003, To: 3, Amount: api.Units(10), Keeper: 1, Kept: true,
 		Refunded: api.Units(3), Pending: api.Units(2), Left: api.Units(7)}
 	r := keeper.Refunds
 	require.Equal(t, want, keeper.Legs[0])

@@ -52,7 +52,7 @@ func TestInvalidRequestsWriteNoLogEntry(t *testing.T) {
 		"no such company account": {transferOf(transfer{id: 1, from: shard.World + 5000, to: 1, amount: 1}.record()), wire.StatusBadRequest},
 		"forged digest":           {&wire.PrepareRequest{Records: []ledger.Record{transfer{id: 1, from: 1, to: 1001, amount: 1}.record()}, Digests: []ledger.Digest{{1}}}, wire.StatusBadRequest},
 		"bystander poison":        {&wire.InquireRequest{Poison: true, Items: []wire.Inquiry{{ID: id(1), Participants: []shard.ID{2, 3}}}}, wire.StatusBadRequest},
-		"wrong shard in header":   {&wire.TransferRequest{Header: wire.Header{Shard: 2}, Records: []ledger.Record{transfer{id: 1, from: 1, to: 2, amount: 1}.record()}}, wire.StatusWrongShard},
+		"wrong shard in header":   {&wire.TransferRequest{Shard: 2, Records: []ledger.Record{transfer{id: 1, from: 1, to: 2, amount: 1}.record()}}, wire.StatusWrongShard},
 	} {
 		require.Equal(t, c.want, b.ask(lead, c.m).Status, name)
 	}

@@ -70,7 +70,7 @@ func TestBackgroundSumsDelayNoOtherJob(t *testing.T) {
 
 func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 	s := newSummingScanner(t)
-	q := serverapi.ReportQuery{Span: ledger.Span{To: math.MaxUint16, KnownNs: s.r.state.TimeNs()}, End: 8}
+	q := serverapi.ReportQuery{To: math.MaxUint16, KnownNs: s.r.state.TimeNs(), End: 8}
 
 	// A job runs before the split, and is completed only after it.
 	s.tick(1)

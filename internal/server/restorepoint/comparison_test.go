@@ -5,12 +5,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
 
 func point(name string, bank byte, rows []uint64) Point {
-	return Point{Name: name, Ancestor: ledger.Ancestor{Bank: [16]byte{bank}, Rows: rows}}
+	return Point{Name: name, Bank: [16]byte{bank}, Rows: rows}
 }
 
 func TestWaitingNamesUnconfirmedClusters(t *testing.T) {
@@ -27,14 +26,14 @@ func TestWaitingNamesUnconfirmedClusters(t *testing.T) {
 	} {
 		// Server 2 has the same backup as server 1. Server 4, of C2, has the one in the table.
 		c := New(Options{Server: 1, Shard: 1, Own: Claim{Point: own}, Shards: []shard.ID{1, 2, 4}, Topology: shard.DefaultTopology()})
-		c.Step(2, message{Claim: Claim{Point: own}}.encode())
-		c.Step(4, message{Claim: Claim{Point: x.other, Confirmed: true}}.encode())
+		c.Step(2, message{Point: own}.encode())
+		c.Step(4, message{Point: x.other, Confirmed: true}.encode())
 		require.Contains(t, c.Waiting(), x.want)
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(message{Claim: Claim{Point: point("monday", 1, []uint64{5, 6}), Founders: []uint64{7}}, request: true}.encode().Body)
+	f.Add(message{Point: point("monday", 1, []uint64{5, 6}), Founders: []uint64{7}, request: true}.encode().Body)
 	f.Add([]byte{1})
 	f.Fuzz(func(t *testing.T, body []byte) {
 		m, ok := decode(body)

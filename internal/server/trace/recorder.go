@@ -91,7 +91,7 @@ func (r *Recorder) Observe(s *eventloop.Server) {
 	}
 
 	if commit > r.state.Commit {
-		e := Event{Kind: Committed, Envelope: Envelope{Index: r.state.Commit}}
+		e := Event{Kind: Committed, Index: r.state.Commit}
 		describeRows(&e, r.replica.State(), r.rows)
 		r.state.Commit = commit
 		r.add(e)
@@ -116,7 +116,7 @@ func (r *Recorder) Wrote(entries []*raftpb.Entry) {
 	if r == nil || r.replica == nil || len(entries) == 0 {
 		return
 	}
-	r.add(Event{Kind: Wrote, Envelope: Envelope{Index: entries[0].GetIndex()}, Entries: r.describeEntries(entries)})
+	r.add(Event{Kind: Wrote, Index: entries[0].GetIndex(), Entries: r.describeEntries(entries)})
 }
 
 // Receiving records input before the server processes it.
@@ -143,7 +143,7 @@ func (r *Recorder) Sending(sends []raftgroup.Send) {
 		return
 	}
 	for _, s := range sends {
-		r.message(Event{Kind: Sent, Envelope: Envelope{Peer: int(s.Server), Conn: s.Conn}}, s.Message)
+		r.message(Event{Kind: Sent, Peer: int(s.Server), Conn: s.Conn}, s.Message)
 	}
 }
 

@@ -167,7 +167,7 @@ func TestPeriodAndJournalAreLinear(t *testing.T) {
 			args.Cursor = page.Next
 		}
 		period = b.rows.read
-		q := serverapi.ReportQuery{Span: ledger.Span{To: feeBankDay, KnownNs: b.nowNs - 1}, End: b.State.RowCount(), Limit: 20}
+		q := serverapi.ReportQuery{To: feeBankDay, KnownNs: b.nowNs - 1, End: b.State.RowCount(), Limit: 20}
 		for more := true; more; more = q.Row != 0 {
 			var page serverapi.JournalPage
 			b.mustScan(*query.Journal.With(query.ReportArgs{Query: query.Encode(q)}).Message(wire.Header{}, false), &page)

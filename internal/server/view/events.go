@@ -153,7 +153,7 @@ func (v *View) accountEvent(row *ledger.Row) (e serverapi.Event, indexed bool) {
 		e.Account.Change, indexed = v.accountChange(a, version)
 		return e, indexed
 	case row.Kind == ledger.RowOpen: // a split has moved the account, but this row has all that the event needs
-		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount(), Cap: row.Record.Cap()}, TimeNs: row.TimeNs}
+		opening := ledger.AccountChange{CreditLine: row.Record.Amount(), Cap: row.Record.Cap(), TimeNs: row.TimeNs}
 		opening.Actor = v.State.ActorOf(row)
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)
 	default:

@@ -23,7 +23,7 @@ func (s Status) Growth() *api.Growth {
 	if s.Split == nil || api.GrowStage(s.Split.Stage) == api.GrowCancelled {
 		return nil
 	}
-	g := &api.Growth{Split: api.Split{Parent: s.Split.Parent, Child: s.Split.Child, Servers: []api.SplitServer{}}, Stage: api.GrowStage(s.Split.Stage)}
+	g := &api.Growth{Parent: s.Split.Parent, Child: s.Split.Child, Servers: []api.SplitServer{}, Stage: api.GrowStage(s.Split.Stage)}
 	for _, l := range s.Split.Learners {
 		g.Servers = append(g.Servers, api.SplitServer{Server: l.Server, Addr: l.Addr})
 	}

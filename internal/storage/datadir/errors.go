@@ -47,8 +47,7 @@ const restoreHint = "keep the directory, and leave this server stopped; its clus
 // DamageText returns the description of the damage that err wraps, without the advice that follows
 // it, for callers that give different advice. For any other error it returns the whole message.
 func DamageText(err error) string {
-	var damage *damageError
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*damageError](err); ok {
 		return damage.what
 	}
 	return err.Error()

@@ -103,7 +103,7 @@ func everyKindOfRow(b *bank) {
 	operation := func(id byte, kind ledger.Kind, from, to shard.Account) ledger.Transfer {
 		return ledger.Transfer{ID: ledger.TransferID{15: id}, Kind: kind, Debit: from, Credit: to, Amount: ledger.Units(1), Currency: b.topology.Currency}
 	}
-	b.actors = ledger.Actors{{Actor: ledger.Actor{Via: "web", By: "ann"}}}
+	b.actors = ledger.Actors{{Via: "web", By: "ann"}}
 	b.pay(testPayment{id: 1, from: 1, amount: 5, text: "rent"})
 	b.apply(1, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RevokeName("bob", 1)}, Actors: b.actors})
 	b.open("ann:eur", "EUR", `{"a":"b"}`)

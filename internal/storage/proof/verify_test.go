@@ -115,7 +115,7 @@ func TestChangedActorIsFound(t *testing.T) {
 		b := newBank(t, nil)
 		b.backUp()
 		for i, name := range names {
-			b.actors = ledger.Actors{{Actor: ledger.Actor{Via: "web", By: name}}}
+			b.actors = ledger.Actors{{Via: "web", By: name}}
 			b.pay(testPayment{id: byte(i + 1), from: 1, amount: 1})
 		}
 		b.backUp()

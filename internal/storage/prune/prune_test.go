@@ -381,7 +381,7 @@ func TestAYearOfDailyPrunesLeavesFewFilesAndRewritesLittle(t *testing.T) {
 	for range 365 {
 		for range 24 * 60 {
 			next := rows + 1 + random.Uint64N(100)
-			files, rows = append(files, backup.File{Range: backup.Range{Shard: 1, From: rows, To: next}}), next
+			files, rows = append(files, backup.File{Shard: 1, From: rows, To: next}), next
 		}
 		all := groups(files)
 		files = nil

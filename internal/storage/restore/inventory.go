@@ -232,7 +232,7 @@ func historyIn(m *member, id shard.ID, table shard.Map) history {
 	if own[0] != wanted[0] {
 		return history{}
 	}
-	h := history{Survivor: ledger.Survivor{Shard: id, State: m.state, Rows: m.state.RowCount()}, member: m}
+	h := history{Shard: id, State: m.state, Rows: m.state.RowCount(), member: m}
 	h.end.Index, h.end.Term = m.state.Applied()
 	for i, s := range m.state.Table().Splits() {
 		if slices.Contains(own, s.Child) != slices.Contains(wanted, s.Child) {

@@ -112,7 +112,7 @@ func TestEveryRestoredServerHasTheHistoryAndItsIndexes(t *testing.T) {
 		restore func(to string) (Restored, error)
 	}{
 		"backup": {[]shard.ServerID{1, 2, 3}, func(to string) (Restored, error) {
-			return Restore(t.Context(), Options{From: from, Point: point, To: to, Choices: Choices{Hosts: hosts}, storage: smallStorage})
+			return Restore(t.Context(), Options{From: from, Point: point, To: to, Hosts: hosts, storage: smallStorage})
 		}},
 		"one server": {[]shard.ServerID{1}, func(to string) (Restored, error) {
 			return Restore(t.Context(), Options{From: from, Point: point, To: to, Single: onlyServer(1), storage: smallStorage})
@@ -172,7 +172,7 @@ func TestRestoreReadsEachRowTwiceForAnyNumberOfServers(t *testing.T) {
 		read = append(read, done)
 		totals = append(totals, of)
 	}
-	_, err := Restore(t.Context(), Options{From: from, Point: point, To: t.TempDir(), Choices: Choices{Hosts: []string{"a", "b", "c"}}, Progress: progress, storage: smallStorage})
+	_, err := Restore(t.Context(), Options{From: from, Point: point, To: t.TempDir(), Hosts: []string{"a", "b", "c"}, Progress: progress, storage: smallStorage})
 	require.NoError(t, err)
 	require.Equal(t, 2*rows, slices.Max(read))
 	require.Equal(t, []uint64{2 * rows}, slices.Compact(totals))

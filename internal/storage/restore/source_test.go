@@ -14,7 +14,7 @@ func TestReadAheadKeepsOrderAndErrors(t *testing.T) {
 	read := 0
 	rows := readAhead(func(_ int, _, _ uint64, each func([]byte) error) error {
 		buffer := make([]byte, 1)
-		for read = 0; read < len(text); read++ {
+		for read = range len(text) {
 			buffer[0] = text[read]
 			if err := each(buffer); err != nil {
 				return err

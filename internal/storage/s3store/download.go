@@ -24,7 +24,7 @@ type download struct {
 
 // Open implements backup.Store.
 func (s *Store) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	d := &download{request: request{store: s, verb: "read", name: name}}
+	d := &download{store: s, verb: "read", name: name}
 	if err := d.connect(ctx); err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func isolate(t *testing.T, variables ...string) {
 
 // testRole stands in for the machine's role. No test calls Open, which would use the real one.
 func testRole() credentials.Provider {
-	return &credentials.Static{Value: credentials.Value{AccessKeyID: "roleid", SecretAccessKey: "hush", SignerType: credentials.SignatureV4}}
+	return &credentials.Static{AccessKeyID: "roleid", SecretAccessKey: "hush", SignerType: credentials.SignatureV4}
 }
 
 type roundTripFunc func(*http.Request) (*http.Response, error)

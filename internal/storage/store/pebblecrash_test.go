@@ -11,7 +11,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	"raftbank/internal/storage/raftlog"
 	"raftbank/lab/fixtures/skip"
 )
 
@@ -88,7 +87,7 @@ func TestCrashInPebble(t *testing.T) {
 	for _, i := range c.taken {
 		t.Logf("a crash before %s", i.at)
 		again := *r
-		again.fs, again.durable = i.mem, Checkpoint{Start: raftlog.Start{Index: i.durable}}
+		again.fs, again.durable = i.mem, Checkpoint{Index: i.durable}
 		again.start()
 		again.check()
 		require.NoError(t, again.store.Close())

@@ -18,7 +18,7 @@ import (
 
 func TestLine(t *testing.T) {
 	e := Entry{Time: time.Unix(1, 5e8), Token: "shop", Operation: "transfer", ID: [16]byte{15: 1}, Subject: "a\"\n", Outcome: Answered,
-		Counts: Counts{Items: 3, Committed: 2, Refused: 1}}
+		Items: 3, Committed: 2, Refused: 1}
 	const want = `{"time":"1970-01-01T00:00:01.5Z","token":"shop","operation":"transfer","id":"00000000000000000000000001",` +
 		`"subject":"a\"\n","outcome":"answered","items":3,"committed":2,"refused":1}` + "\n"
 	require.Equal(t, want, string(e.appendTo(nil)))

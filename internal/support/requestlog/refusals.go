@@ -59,6 +59,6 @@ func (l *Log) addRefusals() {
 		d.Count("count", r.byHost[host])
 		d.End()
 	}
-	l.Add(&Entry{Operation: "tokens_refused", Counts: Counts{Items: r.total}, Details: d})
+	l.Add(&Entry{Operation: "tokens_refused", Items: r.total, Details: d})
 	r.total = 0
 }

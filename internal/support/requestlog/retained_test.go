@@ -18,10 +18,10 @@ func TestPaymentsDoNotPushOutRetainedLines(t *testing.T) {
 		{Operation: "export", Outcome: OK},
 		{Operation: "paid", Payments: true, Outcome: OK},
 		{Operation: "voted", Payments: true, Outcome: Prepared},
-		{Operation: "all paid", Payments: true, Outcome: Answered, Counts: Counts{Items: 2, Committed: 1, Prepared: 1}},
+		{Operation: "all paid", Payments: true, Outcome: Answered, Items: 2, Committed: 1, Prepared: 1},
 		{Operation: "declined", Payments: true, Outcome: Refused},
 		{Operation: "in doubt", Payments: true, Outcome: Unknown},
-		{Operation: "half paid", Payments: true, Outcome: Answered, Counts: Counts{Items: 2, Committed: 1}},
+		{Operation: "half paid", Payments: true, Outcome: Answered, Items: 2, Committed: 1},
 	} {
 		e.Details = l.NewDetails(1, 0)
 		e.Details.Begin()

@@ -37,7 +37,7 @@ func (s *sink) flush() {
 // markGap writes the number of lines that were lost.
 func (s *sink) markGap() {
 	s.err = nil
-	gap := Entry{Time: time.Now(), Operation: "lines_lost", Counts: Counts{Items: s.lost}}
+	gap := Entry{Time: time.Now(), Operation: "lines_lost", Items: s.lost}
 	if written, _ := s.send(gap.appendTo(nil)); written == 1 {
 		s.lost = 0
 	}

@@ -68,7 +68,7 @@ const (
 func releases(t *testing.T) (all []release) {
 	text, err := os.ReadFile("testdata/releases.txt")
 	must(t, err)
-	for _, commit := range strings.Fields(string(text)) {
+	for commit := range strings.FieldsSeq(string(text)) {
 		all = append(all, release(commit[:7]))
 	}
 	return all

@@ -126,7 +126,7 @@ func (o *office) readAsStaffAndAsOwner() {
 		"accounts/mia:eur/entries?", "accounts/mia:eur/entries?effective_from=2020-01-01", "accounts/@world/entries?currency=EUR",
 		"accounts/mia:eur/changes?", "accounts/mia:eur/holds?", "accounts/shop:eur/incoming-holds?",
 	}
-	for _, t := range strings.Fields("committed hold_placed hold_extended hold_adjusted hold_ended account_opened account_changed text_erased") {
+	for t := range strings.FieldsSeq("committed hold_placed hold_extended hold_adjusted hold_ended account_opened account_changed text_erased") {
 		lists = append(lists, "events/page?types="+t)
 	}
 	paths := []string{"transfers/" + order.String(), "holds/" + hold.String(), "transfers/unsent", "books", "transfers?related=true", "holds?related=true"}

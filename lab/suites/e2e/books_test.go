@@ -172,7 +172,7 @@ func number(text string) uint64 {
 func (b *bank) trialBalance(through string) (trial client.TrialBalance) {
 	b.t.Helper()
 	b.must(untilAvailable(func() (err error) {
-		trial, err = b.Client.Books().TrialBalance(b.t.Context(), client.ReportQuery{Period: client.Period{To: through}})
+		trial, err = b.Client.Books().TrialBalance(b.t.Context(), client.ReportQuery{To: through})
 		return err
 	}))
 	b.must(addsUpToZero(&trial))
@@ -203,7 +203,7 @@ func (b *bank) closedPeriod(through string) string {
 		b.t.Errorf("the trial balance through %s is not marked as closed", through)
 	}
 	var lines []string
-	for q, more := (client.JournalQuery{Period: client.Period{To: through}}), true; more; more = q.After != "" {
+	for q, more := (client.JournalQuery{To: through}), true; more; more = q.After != "" {
 		page, err := b.Client.Books().Journal(b.t.Context(), q)
 		b.must(err)
 		for _, p := range page.Payments {

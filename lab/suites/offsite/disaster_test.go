@@ -40,7 +40,7 @@ type payment struct {
 func pay(ctx context.Context, c *client.Client, payer int) (sent []payment) {
 	from, to := client.Account(1+payer), client.Account(1001+payer+payer%2*1000)
 	for ctx.Err() == nil {
-		p := payment{Transfer: client.Transfer{ID: client.NewID(), From: from, To: to, Amount: client.Units(1)}}
+		p := payment{ID: client.NewID(), From: from, To: to, Amount: client.Units(1)}
 		_, err := c.Transfer(ctx, p.Transfer)
 		for err != nil && !errors.Is(err, client.ErrRefused) && ctx.Err() == nil {
 			_, err = c.Transfer(ctx, p.Transfer)

@@ -94,7 +94,7 @@ func (b *bank) change(s shard.ID, c ledger.Change) {
 	b.t.Helper()
 	b.await("the change is applied", func(opsapi.Status) bool {
 		reply, err := clienthook.Ask(context.Background(), b.topology.Cluster(s).Servers[0].Addr,
-			&wire.ChangeRequest{Header: wire.Header{Request: 1, Shard: s, Placement: shard.FirstVersion}, Changes: []ledger.Change{c}})
+			&wire.ChangeRequest{Request: 1, Shard: s, Placement: shard.FirstVersion, Changes: []ledger.Change{c}})
 		return err == nil && reply.Status == wire.StatusOK && reply.Results[0].Code == ledger.ResultChanged
 	})
 }

@@ -42,7 +42,7 @@ func (u *upgrade) raise(id shard.ID) {
 	_, err := process.Await(runBound, "the level is raised", func() (bool, string) {
 		for _, s := range u.Topology.Cluster(id).Servers {
 			reply, err := clienthook.Ask(u.t.Context(), s.Addr, &wire.ChangeRequest{
-				Header: wire.Header{Request: 1, Shard: id, Placement: shard.FirstVersion}, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)},
+				Request: 1, Shard: id, Placement: shard.FirstVersion, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)},
 			})
 			if err == nil && reply.Status == wire.StatusOK {
 				return true, ""

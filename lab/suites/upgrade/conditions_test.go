@@ -29,7 +29,7 @@ func TestConditionsWaitForTheUpgrade(t *testing.T) {
 		require.ErrorContains(t, err, "conditions are possible only after an upgrade")
 
 		// The leader rejects the records too, if a client sends them anyway.
-		request := &wire.TransferRequest{Header: wire.Header{Request: 1, Shard: 1, Placement: shard.FirstVersion}, Records: records}
+		request := &wire.TransferRequest{Request: 1, Shard: 1, Placement: shard.FirstVersion, Records: records}
 		_, err = process.Await(runBound, "the leader rejects the request", func() (bool, string) {
 			leader, err := u.Leader(1, 0)
 			require.NoError(t, err)

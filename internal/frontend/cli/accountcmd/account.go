@@ -19,7 +19,6 @@ import (
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/human"
 )
 
@@ -170,7 +169,7 @@ func accountDo(ctx context.Context, a *app.App, word string, read accountReader,
 		return read(app.AccountsOf(c), ctx, account)
 	})
 	if err != nil {
-		v := report.AccountRefusal{Balance: opsapi.Balance{Account: word}, Reason: exit.From(err).Err.Reason}
+		v := report.AccountRefusal{Account: word, Reason: exit.From(err).Err.Reason}
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	r := report.Account{AccountBalance: now.AccountBalance, Metadata: now.Metadata, Provisional: now.WaitsFor != "", WaitsFor: now.WaitsFor}

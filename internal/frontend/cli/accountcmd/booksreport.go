@@ -174,7 +174,7 @@ func (b booksCommands) balanceSheet(ctx context.Context, _ []string, f *reportFl
 
 func (b booksCommands) journal(ctx context.Context, _ []string, f *reportFlags) error {
 	a, p := b.app, b.printer()
-	v := report.Journal{JournalPage: client.JournalPage{Next: f.cursor}}
+	v := report.Journal{Next: f.cursor}
 	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) error {
 		chart, err := app.BooksOf(c).Chart(ctx)
 		if err != nil {
@@ -213,7 +213,7 @@ func (b booksCommands) journal(ctx context.Context, _ []string, f *reportFlags) 
 
 func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags) error {
 	a, p := b.app, b.printer()
-	v := report.Group{GroupPage: client.GroupPage{Next: f.cursor}}
+	v := report.Group{Next: f.cursor}
 	return a.Export(ctx, &v, &v.Error, func(c app.Backend, e *app.Export) error {
 		columns := p.TrialColumns()
 		for left := f.limit; !e.Begun || v.Next != "" && left > 0 && e.Err == nil; {

@@ -17,7 +17,6 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
-	"raftbank/internal/serverapi/opsapi"
 	"raftbank/internal/text/cmdline"
 )
 
@@ -150,7 +149,7 @@ func (k companyAccounts) show(ctx context.Context, name string) error {
 func (k companyAccounts) print(account client.CompanyAccount, err error) error {
 	a := k.app
 	if err != nil {
-		v := report.AccountRefusal{Balance: opsapi.Balance{Account: account.Name}, Reason: exit.From(err).Err.Reason}
+		v := report.AccountRefusal{Account: account.Name, Reason: exit.From(err).Err.Reason}
 		return a.Answer(&v, &v.Error, err, nil)
 	}
 	v := report.CompanyAccount{CompanyAccount: account}

@@ -426,7 +426,7 @@ func TestErasedTextIsNowhere(t *testing.T) {
 			// After the erasure, none can, by any kind of read that found one before.
 			x.erase(b)
 			after := b.readEverything()
-			for _, kind := range strings.Fields("route csv xlsx events search retry command backup") {
+			for kind := range strings.FieldsSeq("route csv xlsx events search retry command backup") {
 				require.True(t, slices.ContainsFunc(words, func(word string) bool { return before.find(kind, word) != "" }), "before the erasure, no word was found by %s", kind)
 				for _, word := range words {
 					require.Empty(t, after.find(kind, word), "%s still has %s", kind, word)

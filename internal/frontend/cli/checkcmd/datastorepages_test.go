@@ -98,7 +98,7 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 		"--all": {}, "--limit 7000": {Limit: 7000}, "--all --from 100": {From: 100},
 		"--all --account 1": {Account: "1"}, "--limit 5000 --account 1": {Limit: 5000, Account: "1"},
 	} {
-		b := &pagedBank{StaysOpen: clitest.StaysOpen{Backend: long}}
+		b := &pagedBank{Backend: long}
 		code := b.run(t, "datastore --server 1 -o json "+flags)
 		var got opsapi.Datastore
 		err := json.Unmarshal(b.out.Bytes(), &got)
@@ -115,7 +115,7 @@ func TestDatastoreIsPrintedPageByPage(t *testing.T) {
 
 func TestFailedExportIsMarkedIncomplete(t *testing.T) {
 	for _, line := range []string{"datastore --server 1 --all", "history 1 --limit 100000"} {
-		b := &pagedBank{StaysOpen: clitest.StaysOpen{Backend: longHistory{clitest.NewMemBank(t)}}, failAt: 4}
+		b := &pagedBank{Backend: longHistory{clitest.NewMemBank(t)}, failAt: 4}
 		code := b.run(t, line+" -o json")
 
 		// The output is valid JSON, with an error after the first rows.

@@ -42,7 +42,7 @@ func newLateBank(t *testing.T, history string) *lateBank {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
-	b := &lateBank{Teller: clitest.Teller{T: t, Bank: clitest.ClientOf(t, served)}}
+	b := &lateBank{T: t, Bank: clitest.ClientOf(t, served)}
 	served.Intercept(func(m wire.Message) {
 		prepare, ok := m.(*wire.PrepareRequest)
 		if !ok {

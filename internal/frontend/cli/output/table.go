@@ -48,7 +48,7 @@ type column struct {
 // parseColumns parses a list of columns; see NewRows.
 func parseColumns(names string) []column {
 	var cols []column
-	for _, name := range strings.Fields(names) {
+	for name := range strings.FieldsSeq(names) {
 		cols = append(cols, column{name: strings.TrimLeft(name, "#>."), number: name[0] == '#', right: name[0] == '#' || name[0] == '>',
 			bare: strings.Contains(name, ".")})
 	}
@@ -79,7 +79,7 @@ func (s Style) fit(cols []column, optional string, rows [][]string) []string {
 			shown[c] = nil
 		}
 	}
-	for _, name := range strings.Fields(optional) {
+	for name := range strings.FieldsSeq(optional) {
 		c := slices.IndexFunc(cols, func(c column) bool { return c.name == name })
 		switch {
 		case tableWidth(shown) <= s.Width || c < 0:

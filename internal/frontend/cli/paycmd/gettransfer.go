@@ -52,7 +52,7 @@ type transferRecord struct {
 
 // runGetTransfer looks up a transfer by its id and prints it.
 func runGetTransfer(ctx context.Context, a *app.App, word string) error {
-	v := transferRecord{TransferRecord: client.TransferRecord{ID: word}}
+	v := transferRecord{ID: word}
 	id, err := a.KnownID("transfer", word)
 	if err != nil {
 		return a.Answer(&v, &v.Error, mayBeLineID(err, word), nil)

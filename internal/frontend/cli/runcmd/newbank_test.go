@@ -28,7 +28,7 @@ func enterBank(t *testing.T, servers string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("three.toml", []byte(config.Format(shard.DefaultTopology())), 0o600))
-	for _, server := range strings.Fields(servers) {
+	for server := range strings.FieldsSeq(servers) {
 		require.NoError(t, os.MkdirAll(filepath.Join(deploy.DefaultDataDir, server, "search"), 0o700))
 	}
 }

@@ -152,7 +152,7 @@ func TestScriptInJSONPrintsOnlyJSONOnStdout(t *testing.T) {
 	s, out, notes := scriptShell(t, "# note\ntransfer 1 2 1\nnonsense\n")
 	s.Format = output.JSON
 	runcmd.RunShell(context.Background(), s, false)
-	for _, line := range strings.Split(strings.TrimSpace(out.String()), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(out.String()), "\n") {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("not JSON: %q", line)
 		}

@@ -49,7 +49,7 @@ func TestDemoQuotesThePathOfItsConfiguration(t *testing.T) {
 	var out strings.Builder
 	bank := &sandbox.Bank{}
 	bank.ConfigPath = "my bank/bank.toml"
-	announceDemo(&demo.Demo{Options: demo.Options{Bank: bank, Out: &out}}, demoArgs{})
+	announceDemo(&demo.Demo{Bank: bank, Out: &out}, demoArgs{})
 
 	require.Regexp(t, `RAFTBANK_CONFIG ?= ?'my bank/bank.toml'\n`, out.String())
 }

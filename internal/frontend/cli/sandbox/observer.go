@@ -37,7 +37,7 @@ func (b *Bank) ReadTrace(ctx context.Context, n int, from trace.Cursor) (page tr
 	if err != nil {
 		return page, err
 	}
-	reply, err := clienthook.Ask(ctx, server.Addr, &wire.AdminRequest{Header: wire.Header{Request: 1}, Kind: wire.AdminTrace, Body: body})
+	reply, err := clienthook.Ask(ctx, server.Addr, &wire.AdminRequest{Request: 1, Kind: wire.AdminTrace, Body: body})
 	if err != nil {
 		return page, err
 	}

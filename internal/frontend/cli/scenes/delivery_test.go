@@ -81,7 +81,7 @@ func TestLeaderAppendsInItsLastMoment(t *testing.T) {
 
 func TestDelayedMessageIsNeverShownAsLost(t *testing.T) {
 	onStage(t, func(s *stage) {
-		preVote := trace.Event{Server: 7, Kind: trace.Sent, Envelope: trace.Envelope{Message: trace.PreVote, Peer: 8}}
+		preVote := trace.Event{Server: 7, Kind: trace.Sent, Message: trace.PreVote, Peer: 8}
 		s.Begin(Action{Delays: true})
 		s.add(preVote)
 		s.want(1, "pre-vote? to [8]") // a second passes

@@ -139,7 +139,7 @@ func (h *History) Fault(ctx context.Context, label, sentence string, inject func
 	h.collecting.Lock()
 	defer h.collecting.Unlock()
 	h.collect(ctx)
-	e := event{Event: trace.Event{Kind: faultEvent, TimeNs: time.Now().UnixNano()}}
+	e := event{Kind: faultEvent, TimeNs: time.Now().UnixNano()}
 	before := h.conditions()
 	if err := inject(); err != nil {
 		return err

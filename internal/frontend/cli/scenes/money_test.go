@@ -27,7 +27,7 @@ func (s *stage) scene(action int) *Scene {
 // commitEvent is a leader's commit of one entry.
 func commitEvent(server int, index uint64, results ...trace.Transfer) trace.Event {
 	return trace.Event{
-		Server: server, Kind: trace.Committed, Envelope: trace.Envelope{Index: index - 1},
+		Server: server, Kind: trace.Committed, Index: index - 1,
 		State: trace.State{Role: "leader", Commit: index}, Transfers: results,
 	}
 }
@@ -35,7 +35,7 @@ func commitEvent(server int, index uint64, results ...trace.Transfer) trace.Even
 // prepareEvent is a PREPARE of the transfer from 1 to 1001 at a server that has applied no entry.
 func prepareEvent(server int, account trace.Account) trace.Event {
 	return trace.Event{
-		Server: server, Kind: trace.Received, Envelope: trace.Envelope{Message: trace.Prepare},
+		Server: server, Kind: trace.Received, Message: trace.Prepare,
 		Transfers: []trace.Transfer{{ID: "x", Payer: 1, Payee: 1001}}, Accounts: []trace.Account{account},
 	}
 }

@@ -66,7 +66,7 @@ func TestSceneOfATransferOutlastsItsRetry(t *testing.T) {
 func refusal(status string) trace.Event {
 	return trace.Event{
 		Server: 1, Kind: trace.Sent, Count: 1, Transfers: []trace.Transfer{{ID: "x"}},
-		Envelope: trace.Envelope{Message: trace.TransferRequest, Reply: true, Refusal: status},
+		Message: trace.TransferRequest, Reply: true, Refusal: status,
 	}
 }
 

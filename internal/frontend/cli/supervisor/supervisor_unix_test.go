@@ -113,7 +113,7 @@ func TestChildrenEndWithTheirParent(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait()
-	for _, word := range strings.Fields(line) {
+	for word := range strings.FieldsSeq(line) {
 		pid, err := strconv.Atoi(word)
 		if err != nil {
 			t.Fatalf("cannot read the process ids from %q: %v", line, err)

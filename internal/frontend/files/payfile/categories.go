@@ -93,7 +93,7 @@ func (t *table) isOverriddenMark(i int, c cell) bool {
 }
 
 func (t *table) newCategory(i int) Category {
-	c := Category{Column: Column{Letter: columnLetter(i)}, Values: []string{""}, index: i}
+	c := Category{Letter: columnLetter(i), Values: []string{""}, index: i}
 	columns := t.sheetColumns().columns
 	if i < len(columns) {
 		c.Header = columns[i].text

@@ -214,8 +214,8 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 
 func (v *Reversal) paymentOf(p *line, t *client.Transfer, committed time.Time) *payment {
 	return &payment{
-		PaidLine: bank.PaidLine{Key: p.transfer.ID, From: t.From, To: t.To, Left: t.Amount},
-		line:     p.Line, lineID: p.ID, reference: p.Reference, payer: p.From, payee: p.To,
+		Key: p.transfer.ID, From: t.From, To: t.To, Left: t.Amount,
+		line: p.Line, lineID: p.ID, reference: p.Reference, payer: p.From, payee: p.To,
 		currency: cmp.Or(t.Currency, client.Currency(v.o.Topology.Currency.String())), committedNs: committed.UnixNano(), date: t.EffectiveDate,
 	}
 }
