@@ -137,8 +137,8 @@ func (a *CompanyAccount) CanBeRefundable() bool {
 	return a.Number != shard.World && a.Number != shard.Exchange && a.Type != TypeAsset && a.Type != TypeUnclassified
 }
 
-// Chart is the state that results from a sequence of ChartEntry values. Apart from Actors, only Add
-// changes it.
+// Chart is the state that results from a sequence of ChartEntry values. Apart from Actors and
+// mainBefore, only Add changes it.
 type Chart struct {
 	Entries        []ChartEntry // the MainList
 	Offsets        RecordedOffsets
@@ -162,6 +162,9 @@ type Chart struct {
 	Actors ChartActors
 
 	numbers map[string]shard.Account // of Accounts, by name
+	// mainBefore is set only by LongestChart. It has, for each entry of the GroupList, how many
+	// entries of the MainList are not later than it.
+	mainBefore []int
 }
 
 // NewChart returns a chart that has no entries yet. configured is the list bank_accounts with which

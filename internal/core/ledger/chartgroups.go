@@ -1,6 +1,11 @@
 package ledger
 
-import "raftbank/internal/core/shard"
+import (
+	"encoding/binary"
+	"sort"
+
+	"raftbank/internal/core/shard"
+)
 
 // MaxGroupEntries bounds the GroupList. Its entries are long, and every read of the chart has them.
 const MaxGroupEntries = 1 << 12
@@ -31,3 +36,27 @@ func (s *State) Groups() shard.ChartGroups {
 
 // GroupTimesNs is like the times of EncodedChart, but for the GroupList.
 func (s *State) GroupTimesNs() []byte { return s.chart.timesNs[GroupList] }
+
+// mainBeforeGroup returns how many entries of the MainList are not later than an entry of the GroupList.
+func (s *State) mainBeforeGroup(index int) int {
+	timeNs := func(l ChartList, i int) uint64 { return binary.LittleEndian.Uint64(s.chart.timesNs[l][8*i:]) }
+	return sort.Search(len(s.Chart().Entries), func(i int) bool { return timeNs(MainList, i) > timeNs(GroupList, index) })
+}
+
+// completeGroups adds the groups that a restored shard lacks, each after the entries of the MainList
+// that preceded it. A closed period has the groups that are older than its ChartConfirm, so the
+// entries that follow a group get a later time.
+func (p *Replay) completeGroups() error {
+	s, c := p.state, p.chart
+	for i := len(s.Chart().GroupEntries); i < len(c.mainBefore); i++ {
+		before := min(c.mainBefore[i], len(c.Entries)) // fewer only if the copies contradict each other
+		if err := p.completeEntries(c.Entries[:before], c.Actors[MainList]); err != nil {
+			return err
+		}
+		if err := p.completeEntries(c.GroupEntries[:i+1], c.Actors[GroupList]); err != nil {
+			return err
+		}
+		s.bookNs++
+	}
+	return nil
+}

@@ -68,6 +68,9 @@ func LongestChart(replays []*Replay) *Chart {
 			for i, e := range p.state.Chart().List(l) {
 				if i == len(longest.List(l)) && longest.Add(e) == ReasonNone {
 					longest.Actors[l].Set(i, p.state.Chart().Actors[l].At(i))
+					if l == GroupList {
+						longest.mainBefore = append(longest.mainBefore, p.state.mainBeforeGroup(i))
+					}
 				}
 			}
 		}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -59,5 +60,56 @@ func TestRestoreTakesTheLongestCopyOfEachList(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, want.Chart(), p.State().Chart())
 		}
+	}
+}
+
+// groupsAtCloses returns, for each ChartConfirm, how many entries of the GroupList are older. Those
+// are the groups of the period that it has closed.
+func groupsAtCloses(s *State) (counts []int) {
+	_, timesNs := s.EncodedChart()
+	for i, e := range s.Chart().Entries {
+		if e.Kind != ChartConfirm {
+			continue
+		}
+		older := 0
+		for g := range s.Chart().GroupEntries {
+			if binary.LittleEndian.Uint64(s.GroupTimesNs()[8*g:]) < binary.LittleEndian.Uint64(timesNs[8*i:]) {
+				older++
+			}
+		}
+		counts = append(counts, older)
+	}
+	return counts
+}
+
+func TestRestoreKeepsTheGroupsOfClosedPeriods(t *testing.T) {
+	history := []ChartEntry{
+		{Kind: ChartGroup, Text: "*:principal", Type: TypeAsset},
+		{Kind: ChartLock, Day: 100},
+		{Kind: ChartConfirm},
+		{Kind: ChartGroup, Text: "*:fees", Type: TypeAsset},
+		{Kind: ChartLock, Day: 200},
+		{Kind: ChartConfirm},
+		{Kind: ChartNoGroup, Text: "*:principal"},
+	}
+	shardWith := func(entries []ChartEntry) *Replay {
+		m := withChart(t)
+		m.do(changeCommand(RaiseLevel(LevelConditions)))
+		for _, e := range entries {
+			m.bookNs++
+			m.addEntries(t, e)
+		}
+		return replayed(t, m.State, m.RowCount())
+	}
+	for have := range len(history) {
+		first, other := shardWith(history[:have]), shardWith(history)
+		first.ResumeAfter(other.State().BookNs())
+		first.CompleteChart(LongestChart([]*Replay{first, other}))
+		require.NoError(t, first.End(1, nil))
+
+		restored := first.State()
+		require.Equal(t, []int{1, 2}, groupsAtCloses(restored), "with %d entries", have)
+		again := replayed(t, restored, restored.RowCount()).State()
+		require.Equal(t, []int{1, 2}, groupsAtCloses(again), "with %d entries, in a later restore", have)
 	}
 }

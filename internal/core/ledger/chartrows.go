@@ -140,6 +140,9 @@ func (p *Replay) completeChart() error {
 		s.item++
 		s.writeName(p.chart.Accounts[i].Number, p.chart.Accounts[i].Name)
 	}
+	if err := p.completeGroups(); err != nil {
+		return err
+	}
 	for l := range chartLists {
 		if err := p.completeEntries(p.chart.List(l), p.chart.Actors[l]); err != nil {
 			return err
