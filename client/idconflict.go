@@ -111,9 +111,9 @@ func (r *Result) conflictAdvice() string {
 	case termsAgree:
 		return "; a retry must have the same accounts and amount, and a different payment needs a new id"
 	case ordered:
-		return "; a retry must list the same parts in the same order, with the same effective date and overdraw" + newIDAdvice
+		return "; a retry must list the same parts in the same order, with the same conditions, effective date, overdraw and force" + newIDAdvice
 	}
-	return "; a retry must have the same accounts, amount, effective date and overdraw" + newIDAdvice
+	return "; a retry must have the same accounts, amount, conditions, effective date, overdraw and force" + newIDAdvice
 }
 
 // conflict is the error for a refund whose id is in use. answers are the clusters' answers about the id.

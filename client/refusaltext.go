@@ -113,6 +113,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 		if r.refusedUnsent() {
 			return "an account did not exist when this id was first used"
 		}
+		if slices.ContainsFunc(r.Transfer.Conditions, func(c Condition) bool { return c.Account == r.Account }) {
+			return fmt.Sprintf("a condition names %s, which does not exist", about)
+		}
 		return fmt.Sprintf("%s does not exist", about)
 	case ReasonSameAccount:
 		return fmt.Sprintf("%s cannot pay itself", about)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 )
 
 // Condition requires an account's balance to be within bounds just before a payment. Package client
@@ -51,31 +52,54 @@ func (b *Bank) resolveConditions(ctx context.Context, who Caller, named []Condit
 	if !who.has(rightRead) {
 		return nil, forbidden("token %s cannot read balances, so it cannot state conditions", who.Name)
 	}
-	texts := make([]string, len(named))
-	for i := range named {
-		texts[i] = named[i].Account
-		if texts[i] == "" {
+	// Names are checked before any lookup, so the answer does not tell which of them exist.
+	for _, c := range named {
+		if c.Account == "" {
 			return nil, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "a condition needs an account"}
 		}
-	}
-	found, err := b.findAll(ctx, who, texts...)
-	if err != nil {
-		return nil, err
+		if who.Owner != "" && shard.IsName(c.Account) && shard.OwnerOf(c.Account) != who.Owner {
+			return nil, foreignCondition(who)
+		}
 	}
 	conditions := make([]client.Condition, len(named))
-	for i, account := range found {
-		own, err := b.gateway(who).Owns(ctx, account)
-		if err != nil && !isNoAccount(err) {
-			return nil, err
+	for i, c := range named {
+		var err error
+		conditions[i], err = b.resolveCondition(ctx, who, c)
+		if isNoAccount(err) {
+			return nil, missingConditionAccount(c.Account)
 		}
-		if !own {
-			return nil, forbidden("token %s can state conditions only on the accounts of %s", who.Name, who.Owner)
-		}
-		if conditions[i], err = b.convertCondition(ctx, named[i], account); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}
 	return conditions, nil
+}
+
+func (b *Bank) resolveCondition(ctx context.Context, who Caller, c Condition) (client.Condition, error) {
+	account, err := b.find(ctx, c.Account)
+	if err != nil {
+		return client.Condition{}, err
+	}
+	own, err := b.gateway(who).Owns(ctx, account)
+	if err != nil && !isNoAccount(err) {
+		return client.Condition{}, err
+	}
+	if !own {
+		return client.Condition{}, foreignCondition(who)
+	}
+	return b.convertCondition(ctx, c, account)
+}
+
+func foreignCondition(who Caller) error {
+	return forbidden("token %s can state conditions only on the accounts of %s", who.Name, who.Owner)
+}
+
+// missingConditionAccount does not advise opening the account, as the error of a lookup does. If the
+// name is misspelled, the condition would then check an empty account instead of the intended one.
+func missingConditionAccount(text string) error {
+	err := missing(client.ReasonNoAccount, "a condition names account %.100s, which does not exist", text)
+	err.Hint = "correct the condition"
+	return err
 }
 
 func (b *Bank) convertCondition(ctx context.Context, c Condition, account client.Account) (client.Condition, error) {

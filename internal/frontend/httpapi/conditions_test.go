@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 )
 
 // onlyIf adds conditions to a body. Each is "ACCOUNT MIN MAX", with _ for no bound.
@@ -48,9 +49,20 @@ func TestEveryPaymentChecksItsConditions(t *testing.T) {
 			send("yes", "bob:eur 6000 6000", 200, first)
 			send("yes", "bob:eur 0 _", 409, "id_conflict")
 			send("again", "bob:eur 6000 6000", 422, "condition_failed")
-			send("missing", "bob:usd 0 0", 422, "no_account")
+
+			// A misspelled account is blamed on the condition, also if the id has paid.
+			send("missing", "bob:usd 0 0", 422, "no_account", "a condition names account bob:usd, which does not exist")
+			send("yes", "bob:usd 0 0", 409, "id_conflict", "conditions")
 		})
 	}
+}
+
+func TestMissingNumberIsBlamedOnItsCondition(t *testing.T) {
+	t.Parallel()
+	m := newMarketplace(t)
+	missing := fmt.Sprint(shard.InSeries(shard.SeriesOf("bob"), 99))
+	m.want("clerk", "PUT /v1/transfers/t", onlyIf(orderOf("ann:eur bob:eur 1"), missing+" 0 0"), 422,
+		"no_account", "a condition names account "+missing+", which does not exist")
 }
 
 func TestOrderedBatchChecksConditionsInOrder(t *testing.T) {
@@ -116,7 +128,9 @@ func TestOwnerNamesOnlyItsOwnAccountsInConditions(t *testing.T) {
 		"PUT /v1/transfers/" + keyOf("order") + "/refunds/r": `{"amount":"1"}`,
 		"POST /v1/batches":                                   withFields(pay, `"id":"b"`),
 	} {
-		m.want("bob", request, onlyIf(body, "ann:eur 0 _"), 403, forbidden)
+		for _, account := range []string{"ann:eur", "ann:missing", "bobby:eur", "@fees", "@missing"} {
+			m.want("bob", request, onlyIf(body, account+" 0 _"), 403, forbidden)
+		}
 		m.want("bob", request, onlyIf(body, "bob:eur 0 _"), 200, `"status":"committed"`)
 	}
 }

@@ -35,7 +35,7 @@ func TestRefusalWording(t *testing.T) {
 	}
 	open("emma:eur")
 	pay("a", "@world", "emma:eur", 200, "")
-	pay("a", "@world", "bob:eur", 409, "this id belongs to another transfer; a retry must have the same accounts, amount, effective date and overdraw; use a new id only")
+	pay("a", "@world", "bob:eur", 409, "this id belongs to another transfer; a retry must have the same accounts, amount, conditions, effective date, overdraw and force; use a new id only")
 	pay("b", "emma:eur", "bob:eur", 422, "bob:eur")
 	open("bob:eur")
 	pay("b", "emma:eur", "bob:eur", 422, "first used; use a new id to try again")
