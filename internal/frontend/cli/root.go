@@ -169,8 +169,8 @@ func NewRootCmd(a *app.App) *cobra.Command {
 			kind := strings.Replace(bad.GetFlag().Value.Type(), "stringToInt", "KEY=NUMBER", 1)
 			message = fmt.Sprintf("--%s: invalid %s value %q", bad.GetFlag().Name, kind, unmark(bad.GetValue()))
 		}
-		if errors.Is(err, app.ErrMetadataSyntax) {
-			message += ": " + app.ErrMetadataSyntax.Error()
+		if why, ok := errors.AsType[app.FlagValueError](err); ok {
+			message += ": " + why.Error()
 		}
 		return exit.Usagef("%s", unmark(message)).Hint("see: %s --help%s", cmd.CommandPath(), droppedValueNote(a, err))
 	})

@@ -150,3 +150,10 @@ func CoverageError(v client.Coverage) error {
 	}
 	return exit.Temporaryf("%v", err).Hint("try again, or check the clusters: raftbank status")
 }
+
+// FlagValueError explains why a flag's value is invalid. The user sees no other error of a
+// pflag.Value, because those of the library's own types are written for programmers.
+type FlagValueError string
+
+// Error implements error.
+func (e FlagValueError) Error() string { return string(e) }

@@ -2,7 +2,6 @@ package app
 
 import (
 	"encoding/csv"
-	"errors"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -36,15 +35,15 @@ func (m *metadataValue) Set(text string) error {
 	for _, pair := range pairs {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return ErrMetadataSyntax
+			return errMetadataSyntax
 		}
 		(*m)[key] = value
 	}
 	return nil
 }
 
-// ErrMetadataSyntax is the error for a value of a MetadataVar that cannot be parsed.
-var ErrMetadataSyntax = errors.New("use KEY=VALUE, and quote a pair with commas, quotes or line breaks as in CSV")
+// errMetadataSyntax is the error for a value of a MetadataVar that cannot be parsed.
+const errMetadataSyntax = FlagValueError("use KEY=VALUE, and quote a pair with commas, quotes or line breaks as in CSV")
 
 // splitPairs reads several pairs as one CSV record. A single pair needs no quoting.
 func splitPairs(text string) ([]string, error) {
@@ -59,5 +58,5 @@ func splitPairs(text string) ([]string, error) {
 	case single:
 		return []string{strings.TrimSuffix(text[1:], `"`)}, nil
 	}
-	return nil, ErrMetadataSyntax
+	return nil, errMetadataSyntax
 }

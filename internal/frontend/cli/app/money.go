@@ -3,6 +3,7 @@ package app
 import (
 	"fmt"
 	"strings"
+	"unicode"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
@@ -35,18 +36,36 @@ func (a *App) ParseMoney(text string, code client.Currency) (client.Amount, erro
 			return client.Amount{}, exit.Usagef("invalid amount %q: use digits only, with no thousands separator; %s has no decimal places", text, CurrencyName(code))
 		}
 		return client.Amount{}, exit.Usagef("invalid amount %q: use a decimal point and no thousands separator, as in %s", text, "1200."+strings.Repeat("0", n))
+	case HasTextBesideNumber(text):
+		return client.Amount{}, exit.Usagef("invalid amount %q: %s", text, OnlyTheNumber)
+	case !IsDecimal(text):
+		return client.Amount{}, exit.Usagef("invalid amount %q: must be a positive number, such as %s", text, a.Decimals("1250", code))
 	case point && n == 0:
 		return client.Amount{}, exit.Usagef("invalid amount %q: %s has no decimal places", text, CurrencyName(code))
-	case point && (len(cents) == 0 || len(cents) > n):
+	case len(cents) > n:
 		return client.Amount{}, exit.Usagef("invalid amount %q: %s has %d decimal places", text, code, n)
-	case whole == "" || strings.Trim(whole+cents, "0123456789") != "":
-		return client.Amount{}, exit.Usagef("invalid amount %q: must be a positive number, such as %s", text, a.Decimals("1250", code))
 	}
 	amount, err := client.ParseAmount(whole + cents + strings.Repeat("0", n-len(cents)))
 	if err != nil {
 		return amount, exit.Usagef("invalid amount %q: %v", text, err)
 	}
 	return amount, nil
+}
+
+// IsDecimal reports whether a text is digits, optionally followed by a point and more digits.
+func IsDecimal(text string) bool {
+	whole, fraction, point := strings.Cut(text, ".")
+	return whole != "" && point == (fraction != "") && strings.Trim(whole+fraction, "0123456789") == ""
+}
+
+// OnlyTheNumber is the advice for a text for which HasTextBesideNumber is true.
+const OnlyTheNumber = "give only the number, without a currency or other text"
+
+// HasTextBesideNumber reports whether a text is a number with letters or a currency symbol before or
+// after it, such as "1.00 GBP".
+func HasTextBesideNumber(text string) bool {
+	number := strings.TrimFunc(text, func(r rune) bool { return unicode.In(r, unicode.Letter, unicode.Sc, unicode.Space) })
+	return number != text && IsDecimal(number)
 }
 
 // CurrencyName names a currency in a message, including the bank's unnamed one.

@@ -1,7 +1,7 @@
 package paycmd
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -10,6 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/app"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // conditionsHelp is a paragraph in the help of each command that has --condition.
@@ -40,20 +41,50 @@ func (f conditionsFlag) Set(text string) error {
 	if !isRange {
 		highest = lowest
 	}
-	if account == "" || lowest+highest == "" || strings.ContainsAny(account, "<>") {
-		return errors.New("invalid condition")
+	fault := cmp.Or(boundFault(lowest), boundFault(highest))
+	switch {
+	case strings.ContainsAny(text, "<>"):
+		fault = "instead of < or >, leave out the other end of a range"
+	case account == "":
+		fault = "the account is missing"
+	case lowest+highest == "":
+		fault = "the balance is missing"
+	}
+	if fault != "" {
+		return app.FlagValueError(fault + "; use ACCOUNT=BALANCE or ACCOUNT=MIN..MAX, as in ana:fees=0 or ana:wallet=50..200")
 	}
 	*f.conditions = append(*f.conditions, bank.Condition{Account: account, Min: bank.Bound(lowest), Max: bank.Bound(highest), Decimal: f.minorUnits})
 	return nil
 }
 
+// boundFault returns what is wrong with a typed bound in any currency, or "". A bound may be empty.
+func boundFault(bound string) string {
+	digits := strings.TrimPrefix(bound, "-")
+	before, _, dash := strings.Cut(digits, "-")
+	switch {
+	case bound == "" || app.IsDecimal(digits):
+		return ""
+	case dash && app.IsDecimal(before):
+		return `a range needs ".." between its ends`
+	case app.HasTextBesideNumber(digits):
+		return app.OnlyTheNumber
+	}
+	return fmt.Sprintf("%q is not a number such as -1200.50", bound)
+}
+
 func (f conditionsFlag) minorUnits(typed bank.Bound, currency client.Currency) (bank.Bound, error) {
+	if _, err := f.app.Places(currency); err != nil { // any later error is about the bound
+		return "", err
+	}
 	digits, negative := strings.CutPrefix(string(typed), "-")
 	units, err := f.app.ParseMoney(digits, currency)
-	if negative && !units.IsZero() {
-		return bank.Bound("-" + units.String()), err
+	if err != nil {
+		return "", exit.Usagef("--condition: %v", err)
 	}
-	return bank.Bound(units.String()), err
+	if negative && !units.IsZero() {
+		return bank.Bound("-" + units.String()), nil
+	}
+	return bank.Bound(units.String()), nil
 }
 
 // conditionText describes a condition for people.
