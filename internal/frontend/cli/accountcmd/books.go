@@ -25,8 +25,8 @@ func NewBooksCmd(a *app.App) *cobra.Command {
 	b := booksCommands{a}
 	var cmd *cobra.Command
 	cmd = a.NewCommand("books", "Show the company's accounts and reports, and close periods",
-		"Without a subcommand, it lists the company's accounts with their types, the groups of customers' accounts, the bank's time zone, and the closed "+
-			"period. To add an account, run: raftbank account open \"@vat\" --type liability --refundable true\n\n"+
+		"Without a subcommand, it lists the company's accounts with their types. With -o table or -o json, it also shows the groups of "+
+			"customers' accounts, the bank's time zone, and the closed period. To add an account, run: raftbank account open \"@vat\" --type liability --refundable true\n\n"+
 			"A payment counts in the books on its effective date, or else on the day of its commit in the bank's time zone.",
 		func(ctx context.Context, args []string) error {
 			if len(args) > 0 {
@@ -86,8 +86,11 @@ func (b booksCommands) setGroupCommand() *cobra.Command {
 func (b booksCommands) changeGroup(ctx context.Context, why string, do func(bank.Books) (client.Chart, error)) error {
 	show := func(p bookstable.Printer, w io.Writer, c *client.Chart) {
 		p.Groups(w, c.Groups)
-		if c.Unchanged {
+		switch {
+		case c.Unchanged:
 			b.app.Notef("nothing changed: %s", why)
+		case c.ClosedThrough != "":
+			b.app.Notef("the periods closed through %s keep their earlier groups", c.ClosedThrough)
 		}
 	}
 	return b.chart(ctx, show, do)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/lab/fixtures/clitest"
@@ -128,7 +130,7 @@ func TestEffectiveDatesAndOverdraw(t *testing.T) {
 		{"reverse top -o table", exit.Refused, "a new --id and --overdraw"},
 		{"transfer @world ana:wallet 1200 --id top", exit.Refused, "same parts, but with the effective date 2025-10-05; a retry must have the same effective date"},
 		{"transfer @world ana:wallet 1200 --effective-date 2025-10-05 --overdraw --id top", exit.Refused, "same parts, but without overdraw;"},
-		{"transfer ana:wallet @vat 19 + ana:wallet @revenue:usage 100 --id use", exit.Refused, "in the same order, with the same effective date and overdraw"},
+		{"transfer ana:wallet @vat 19 + ana:wallet @revenue:usage 100 --id use", exit.Refused, "in the same order, with the same conditions, effective date, overdraw and force"},
 		{"reverse top --overdraw --effective-date 2025-12-02 --id back", exit.OK, ""},
 		{"reverse top --id back", exit.Refused, "a refund with the effective date 2025-12-02 and with overdraw; a retry must"},
 		{"get-transfer back -o table", exit.OK, "effective 2025-12-02, overdraw"},
@@ -159,7 +161,22 @@ func TestGroupsOfTheChart(t *testing.T) {
 		{"books set-group *:principal --type asset -o table", exit.OK, "nothing changed"},
 		{"books balance-sheet -o table", exit.OK, "*:principal 100.00 Total assets"},
 		{"books journal -o hledger", exit.OK, "assets:customers:ana:loan-1:principal 100.00 EUR liabilities:customers:ana:wallet -100.00 EUR"},
+		{"books zone UTC", exit.OK, ""},
+		{"books close 2025-11-30", exit.OK, ""},
+		{"books set-group *:fees --type asset -o table", exit.OK, "the periods closed through 2025-11-30 keep their earlier groups"},
 		{"books remove-group *:principal -o json", exit.OK, `"group_changes":[`},
 		{"books -o table", exit.OK, "*:principal removed"},
 	})
+}
+
+func TestNarrowTrialBalanceKeepsTheTypesOfAssetGroups(t *testing.T) {
+	c := clitest.BooksBank(t)
+	narrow := func() string {
+		_, out, _ := clitest.Run(clitest.StaysOpen{Backend: c}, "", map[string]string{"COLUMNS": "60"}, "books", "trial-balance", "-o", "table")
+		return strings.Join(strings.Fields(out), " ")
+	}
+	require.Contains(t, narrow(), "account debits credits")
+
+	clitest.MustRun(t, c, "books", "set-group", "*:wallet", "--type", "asset")
+	require.Contains(t, narrow(), "*:wallet asset")
 }

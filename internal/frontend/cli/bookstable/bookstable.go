@@ -152,11 +152,15 @@ func (p Printer) TrialBalance(w io.Writer, t *client.TrialBalance) {
 	}
 	columns := strings.Fields("account type #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit")
 	perCurrency(w, rows, func(rows []lists.Row) {
+		optional := "type"
 		for _, row := range rows {
 			withoutZeros(row)
 			row["account"] = label(row)
+			if row["kind"] == client.LineGroup && row["type"] == string(client.Asset) {
+				optional = "" // only the type distinguishes this group from a liability
+			}
 		}
-		p.print(w, columns, "type", rows)
+		p.print(w, columns, optional, rows)
 	})
 }
 
