@@ -238,6 +238,11 @@ small fail doubt.pml -DBUG_STALE
 small fail doubt.pml -DBUG_MAJORITY
 small reach doubt.pml -DREACH1
 small reach doubt.pml -DREACH2
+small pass positions.pml
+small fail positions.pml -DBUG_NOTERM
+small fail positions.pml -DBUG_SAMETERM
+small fail positions.pml -DBUG_ONEBACK
+small reach positions.pml -DREACH1
 small pass greet.pml
 small pass greet.pml -DRESTORED
 small pass greet.pml -DROLL=1 -DNT=1
