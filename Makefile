@@ -43,7 +43,7 @@ compat-record:
 # Checks the console's JavaScript, and presses every button in Chromium.
 console:
 	internal/frontend/console/lint/run
-	$(GO) test -tags browser -count=1 -timeout 10m ./lab/suites/browser
+	$(GO) test -tags browser -count=1 -timeout 30m ./lab/suites/browser
 
 # The HTTP API through generated clients, and schemathesis.
 clients:

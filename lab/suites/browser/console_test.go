@@ -11,6 +11,9 @@ import (
 	"testing"
 )
 
+// shortSteps are the steps that -short keeps: the forms that move money, and one page of each kind.
+var shortSteps = []string{"empty", "pay", "refund", "holds", "search", "books", "two users", "repeated press", "release", "sessions"}
+
 // TestConsole uses a protected bank as its operator and as a shop, and then the demo. Apart from the
 // first, each step opens accounts of its own, so it can be run alone with -run.
 func TestConsole(t *testing.T) {
@@ -40,9 +43,14 @@ func TestConsole(t *testing.T) {
 			{"release", testRelease}, {"unfinished payments", testUnfinishedPayments}, {"refund right", testUnfinishedWithoutTheRightToCancel},
 			{"sessions", testSessions}, {"shop figures", testShopFigures}, {"roles", testRoles}, {"shop", testShop},
 		} {
-			p.run(step.name, func(p *page) { step.test(p, b) })
+			if !testing.Short() || slices.Contains(shortSteps, step.name) {
+				p.run(step.name, func(p *page) { step.test(p, b) })
+			}
 		}
 	})
+	if testing.Short() {
+		return
+	}
 	t.Run("demo", func(t *testing.T) {
 		b := startDemo(t)
 		p := browseAt(t, b.url, "#/consensus")
