@@ -61,7 +61,7 @@ func TestAnswers(t *testing.T) {
 
 // exchanges returns the requests that the release can be sent.
 func (r release) exchanges(t *testing.T) []exchange {
-	return slices.DeleteFunc(readExchanges(t), func(e exchange) bool { return r.before(t, e.since) })
+	return slices.DeleteFunc(readExchanges(t), func(e exchange) bool { return e.since == unreleased || r.before(t, e.since) })
 }
 
 func (r release) recordAnswers(t *testing.T, p programs) {

@@ -26,6 +26,9 @@ type exchange struct {
 	slow    bool // -short leaves it out
 }
 
+// unreleased is the release of the requests that only this version understands.
+const unreleased release = "unreleased"
+
 func readExchanges(t *testing.T) (all []exchange) {
 	since := first
 	slow := false
@@ -35,6 +38,10 @@ func readExchanges(t *testing.T) (all []exchange) {
 			continue
 		}
 		if step.text[0] == '#' {
+			continue
+		}
+		if step.text == string(unreleased) {
+			since = unreleased
 			continue
 		}
 		if version, ok := strings.CutPrefix(step.text, "since "); ok {
