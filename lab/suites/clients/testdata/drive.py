@@ -179,8 +179,8 @@ def books() -> None:
     account = expect(m.CompanyAccount, change_company_account.sync(sales, client=bank, body=change))
     assert account.type_ == m.AccountType.REVENUE and account in expect(m.Chart, get_books.sync(client=bank)).accounts
     assert expect(m.Chart, set_time_zone.sync(client=bank, body=m.TimeZoneRequest(time_zone="UTC"))).time_zone_fixed
-    group = m.SetGroupRequest(type_=m.GroupType.ASSET)
-    assert expect(m.Chart, set_group.sync("*:loan", client=bank, body=group)).groups
+    loans = m.SetGroupRequest(type_=m.GroupType.ASSET)
+    assert expect(m.Chart, set_group.sync("*:loan", client=bank, body=loans)).groups
     assert not expect(m.Chart, remove_group.sync("*:loan", client=bank)).groups
 
     lines = [
