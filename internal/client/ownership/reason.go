@@ -22,7 +22,7 @@ func IsPrivate(r api.Reason) bool { return slices.Contains(privateReasons, r) }
 // another customer pays one of the parts, and the reason would reveal the funds or state of an
 // account that the owner does not own, the owner gets ReasonDeclined instead. parts are all parts
 // of the transfer, and cause is the account that caused the refusal, or 0 if that is not known.
-// A failed condition is hidden from all but its account's owner, whoever pays.
+// A failed condition is shown only to its account's owner, even if another pays.
 func (v Viewer) VisibleReason(ctx context.Context, reason api.Reason, cause api.Account, parts []api.Part) api.Reason {
 	if v.Owner == "" || !IsPrivate(reason) {
 		return reason
