@@ -57,6 +57,9 @@ const (
 	htmlHeader    = "Content-Type: text/html"
 )
 
+// release0110 is the commit of 0.11.0, whose SDKs have neither conditions nor groups.
+const release0110 = "416ee98"
+
 // scenarios is the table that every SDK runs.
 func scenarios() []scenario {
 	return slices.Concat(lostResponses(), proxyFailures(), foreignResponses(), refusals(), conditions(), changesBetweenCopies(),
@@ -71,6 +74,7 @@ type write struct {
 	result string
 	state  string
 	alone  bool
+	after  string // as in scenario
 }
 
 // writes has every operation of the OpenAPI document that is not a GET.
@@ -102,9 +106,9 @@ var writes = []write{
 	{call: `openCompanyAccount {"name":"@$c","type":"asset"}`, result: `{"type":"asset"}`, state: `accounts/@$c {"name":"@$c"}`},
 	{given: `POST books/accounts {"name":"@$c","type":"revenue"}`, call: `changeCompanyAccount @$c {"type":"expense"}`,
 		result: `{"type":"expense"}`, state: `books {"accounts":["...",{"name":"@$c","type":"expense"}]}`},
-	{given: `DELETE books/groups/*:loan`, call: `setGroup *:loan {"type":"asset"}`, alone: true,
+	{given: `DELETE books/groups/*:loan`, call: `setGroup *:loan {"type":"asset"}`, alone: true, after: release0110,
 		result: `{"groups":[{"pattern":"*:loan","type":"asset"}]}`, state: `books {"groups":[{"pattern":"*:loan","type":"asset"}]}`},
-	{given: `PUT books/groups/*:loan {"type":"asset"}`, call: `removeGroup *:loan`, alone: true,
+	{given: `PUT books/groups/*:loan {"type":"asset"}`, call: `removeGroup *:loan`, alone: true, after: release0110,
 		result: `{"groups":null}`, state: `books {"groups":null}`},
 	{call: `setTimeZone {"time_zone":"Europe/Paris"}`, alone: true,
 		result: `{"time_zone":"Europe/Paris"}`, state: `books {"time_zone":"Europe/Paris"}`},
@@ -119,7 +123,7 @@ func (w write) operation() string { return strings.Fields(w.call)[0] }
 
 func lostResponses() (all []scenario) {
 	for _, w := range writes {
-		once := scenario{call: w.call, state: w.state, alone: w.alone}
+		once := scenario{call: w.call, state: w.state, alone: w.alone, after: w.after}
 		if w.given != "" {
 			once.given = []string{w.given}
 		}
@@ -256,7 +260,6 @@ func refusals() []scenario {
 // conditions are payments that depend on the balance of $a:eur, which payment makes -100.
 func conditions() []scenario {
 	const (
-		release  = "416ee98" // its SDKs have no conditions
 		holds    = `"conditions":[{"account":"$a:eur","min":"-100n","max":"-100n"}]`
 		fails    = `"conditions":[{"account":"$a:eur","min":"0n"}]`
 		refused  = `{"error":"refused","problem":{"code":"condition_failed","account":"$a:eur"}}`
@@ -274,7 +277,7 @@ func conditions() []scenario {
 	}
 	for i := range all {
 		all[i].given = append([]string{payment}, all[i].given...)
-		all[i].after = release
+		all[i].after = release0110
 	}
 	return all
 }
