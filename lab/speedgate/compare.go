@@ -35,6 +35,7 @@ var measures = []measure{
 	{name: "allocations", of: func(c *cost) float64 { return c.Allocations }, percent: 5, slack: 0.2},
 	{name: "bytes allocated", of: func(c *cost) float64 { return c.AllocatedBytes }, percent: 10, slack: 16},
 	{name: "bytes written", of: func(c *cost) float64 { return c.WrittenBytes }, percent: 3},
+	{name: "file reads or requests", of: func(c *cost) float64 { return c.Calls }, slack: 0.2},
 }
 
 // readPercent is the limit of every measure of a read. Each read is a round trip of its own, so the
@@ -110,8 +111,8 @@ func printFunctions(out io.Writer, functions map[string]float64, n int) {
 // printCosts prints each cost with its n most expensive functions.
 func printCosts(out io.Writer, costs []cost, n int) {
 	for _, c := range costs {
-		fmt.Fprintf(out, "%s, per operation: %.0f instructions, %.2f allocations, %.0f bytes allocated, %.0f bytes written\n",
-			c.name(), c.Instructions, c.Allocations, c.AllocatedBytes, c.WrittenBytes)
+		fmt.Fprintf(out, "%s, per operation: %.0f instructions, %.2f allocations, %.0f bytes allocated, %.0f bytes written, %.2f file reads or requests\n",
+			c.name(), c.Instructions, c.Allocations, c.AllocatedBytes, c.WrittenBytes, c.Calls)
 		printFunctions(out, c.Functions, n)
 	}
 }

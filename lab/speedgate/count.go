@@ -32,6 +32,9 @@ type cost struct {
 	AllocatedBytes float64 `json:"allocated_bytes"`
 	// WrittenBytes go to the replica's disk, or to the client's socket.
 	WrittenBytes float64 `json:"written_bytes"`
+	// Calls are those of a read's system calls that do not depend on timing: the replica's reads of
+	// files, or the client's requests. They are not counted for payments.
+	Calls float64 `json:"calls"`
 	// Functions has the instructions of each function, without those of its callees.
 	Functions map[string]float64 `json:"functions"`
 }
@@ -60,6 +63,10 @@ func count(ctx context.Context, w *workload) ([]cost, error) {
 	replica.Process, client.Process = "replica", "client"
 	replica.Digest = client.Digest
 	client.WrittenBytes = w.perOperation(ofReplica.Begin.ReceivedBytes, ofReplica.End.ReceivedBytes)
+	if w.reads { // their requests are short and are sent one at a time, so each arrives in one piece
+		client.Calls = w.perOperation(ofReplica.Begin.Deliveries, ofReplica.End.Deliveries)
+		replica.Calls = w.perOperation(ofReplica.Begin.FileReads, ofReplica.End.FileReads)
+	}
 	return []cost{replica, client}, checkSums(w, &replica)
 }
 

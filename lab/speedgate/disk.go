@@ -6,11 +6,17 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// countingDisk is the real file system, and counts the bytes that are written to it. It always has
-// free space, because a server does less background work on a disk that is nearly full.
+// countingDisk is the real file system, and counts its reads and the bytes that are written to it.
+// It always has free space, because a server does less background work on a disk that is nearly full.
 type countingDisk struct {
 	vfs.FS
 	writtenBytes atomic.Uint64
+	reads        atomic.Uint64
+}
+
+// Open implements vfs.FS.
+func (d *countingDisk) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+	return d.wrap(d.FS.Open(name, opts...))
 }
 
 // Create implements vfs.FS.
@@ -43,24 +49,30 @@ func (d *countingDisk) wrap(f vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &countingFile{f, &d.writtenBytes}, nil
+	return &countingFile{f, d}, nil
 }
 
 // countingFile skips syncs, which cost time but no instructions.
 type countingFile struct {
 	vfs.File
-	writtenBytes *atomic.Uint64
+	disk *countingDisk
+}
+
+// ReadAt implements vfs.File.
+func (f *countingFile) ReadAt(p []byte, offset int64) (int, error) {
+	f.disk.reads.Add(1)
+	return f.File.ReadAt(p, offset)
 }
 
 // Write implements vfs.File.
 func (f *countingFile) Write(p []byte) (int, error) {
-	f.writtenBytes.Add(uint64(len(p)))
+	f.disk.writtenBytes.Add(uint64(len(p)))
 	return f.File.Write(p)
 }
 
 // WriteAt implements vfs.File.
 func (f *countingFile) WriteAt(p []byte, offset int64) (int, error) {
-	f.writtenBytes.Add(uint64(len(p)))
+	f.disk.writtenBytes.Add(uint64(len(p)))
 	return f.File.WriteAt(p, offset)
 }
 

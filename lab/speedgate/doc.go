@@ -28,7 +28,7 @@
 // # Where to find things
 //
 //   - Drawing the payments of a count: prepareShop in workload.go.
-//   - The workloads that read: prepareStatements in reads.go.
+//   - The workloads that read: prepareStatements in reads.go, and httpRead in httpreads.go.
 //   - Deciding whether a cost is too high: compare in compare.go.
 //   - Saving cachegrind's counts in the middle of a run: saveInstructions in fork_linux.go.
 package main

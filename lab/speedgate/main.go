@@ -13,7 +13,7 @@ import (
 )
 
 const usage = `usage:
-  speedgate count [--workload shop|cross|plain|idle|statement|balance|home] [--functions N] [--json FILE]
+  speedgate count [--workload NAME] [--functions N] [--json FILE]
         count what a payment or a read costs in this program
   speedgate compare OLD.json NEW.json
         compare two counts, and fail if the second is above a limit

@@ -10,6 +10,8 @@ type reading struct {
 	AllocatedBytes uint64
 	WrittenBytes   uint64 // written by the replica to its disk and its request log
 	ReceivedBytes  uint64 // received by the replica from the client
+	Deliveries     uint64 // pieces in which those bytes have arrived
+	FileReads      uint64 // by the replica
 }
 
 // A report is what a counted process prints when it ends.

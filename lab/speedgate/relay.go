@@ -17,7 +17,9 @@ type relay struct {
 	tasks chan func() // made outside the bubble, like done
 	done  chan struct{}
 
-	receivedBytes uint64 // used only inside the bubble
+	// These are used only inside the bubble.
+	receivedBytes uint64
+	deliveries    uint64
 }
 
 // newRelay opens a port for each server. It must be called outside the bubble.
@@ -69,6 +71,7 @@ func (r *relay) forward(socket net.Conn, to *port) {
 	var n int
 	deliver := func() {
 		r.receivedBytes += uint64(n)
+		r.deliveries++
 		_, _ = pipe.Write(buffer[:n]) // after an error, the goroutine above closes the socket
 	}
 	for {

@@ -125,5 +125,7 @@ func (r *replica) execute(c command) error {
 
 func (r *replica) take(m *reading) error {
 	m.WrittenBytes, m.ReceivedBytes = r.disk.writtenBytes.Load(), r.relay.receivedBytes
+	m.Deliveries = r.relay.deliveries
+	m.FileReads = r.disk.reads.Load()
 	return m.take()
 }

@@ -45,9 +45,12 @@ var workloads = []workload{
 	{name: "statement", batchSize: 5, batches: 20, warmUps: 2, clusters: 1, reads: true, prepare: prepareStatements},
 	{name: "balance", batchSize: 100, batches: 10, warmUps: 1, clusters: 1, reads: true, prepare: prepareBalances},
 	{name: "home", batchSize: 1, batches: 100, warmUps: 5, clusters: 1, reads: true, prepare: prepareHomeScreens},
+	{name: "http-payment", batchSize: 5, batches: 20, warmUps: 2, clusters: 1, reads: true, prepare: paymentByID.prepare},
+	{name: "http-statement", batchSize: 5, batches: 20, warmUps: 2, clusters: 1, reads: true, prepare: lastLines.prepare},
+	{name: "http-owner", batchSize: 1, batches: 100, warmUps: 5, clusters: 1, reads: true, prepare: ownersPayments.prepare},
 }
 
-const workloadNames = "shop, cross, plain, idle, statement, balance or home"
+const workloadNames = "shop, cross, plain, idle, statement, balance, home, http-payment, http-statement or http-owner"
 
 const (
 	// batchTime passes on the replica's clock after each batch.
@@ -146,7 +149,7 @@ func prepareShop(ctx context.Context, w *workload, c *client.Client, inputs io.W
 	payments := w.drawPayments(o)
 	for i := range payments {
 		p := &payments[i]
-		p.ID = fmt.Sprintf("order-k3x9f2a1-%d:1", i+1) // the generator's ids differ between runs
+		p.ID = paymentID(i)
 		fmt.Fprintln(inputs, p.ID, p.Customer, p.Shop, p.Amount, p.Fee, p.Reference)
 	}
 	customers, shops := loadtest.ShopAccounts(o)
@@ -160,6 +163,9 @@ func prepareShop(ctx context.Context, w *workload, c *client.Client, inputs io.W
 	}
 	return func(batch int) error { return pay(ctx, c, payments[batch*w.batchSize:][:w.batchSize]) }, nil
 }
+
+// paymentID returns the id of the n-th shop payment. The generator's ids differ between runs.
+func paymentID(n int) string { return fmt.Sprintf("order-k3x9f2a1-%d:1", n+1) }
 
 // drawPayments draws shop payments. With several clusters, it keeps only those between clusters.
 func (w *workload) drawPayments(o loadtest.Options) (payments []loadtest.Payment) {
