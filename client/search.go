@@ -103,6 +103,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 	// Clusters list payments in the order of their votes, and concurrent ones may commit in another.
 	slices.SortStableFunc(found.hits, func(a, b serverapi.SearchHit) int { return cmp.Compare(b.DateNs(), a.DateNs()) })
 	page := SearchPage{Next: found.next, Coverage: found.Coverage}
+	page.Transfers = slices.Grow(page.Transfers, len(found.hits))
 	for i := range found.hits {
 		t := foundHitOf(&found.hits[i])
 		t.Actor = found.viewer.VisibleActor(t.Actor)

@@ -106,6 +106,9 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 		if len(out.hits) == limit {
 			break
 		}
+		if out.hits == nil { // a hit is large, so avoid growing the page step by step
+			out.hits = make([]serverapi.SearchHit, 0, min(limit, len(newest.hits)))
+		}
 		out.hits, newest.hits = append(out.hits, newest.hits[0]), newest.hits[1:]
 	}
 	err = out.finish(&at, streams)
@@ -176,16 +179,17 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 	} else {
 		page.Hits = c.completeOutcomes(ctx, page.Hits)
 	}
-	var hits []serverapi.SearchHit
-	for _, h := range page.Hits {
-		visible := q.Includes(h.DateNs()) && countsIn(&h, q.Days)
+	hits := page.Hits[:0]
+	for i := range page.Hits {
+		h := &page.Hits[i]
+		visible := q.Includes(h.DateNs()) && countsIn(h, q.Days)
 		if visible && owner != "" {
-			if visible, err = c.restrictHit(ctx, &h, &q, owner); err != nil {
+			if visible, err = c.restrictHit(ctx, h, &q, owner); err != nil {
 				return err
 			}
 		}
 		if visible {
-			hits = append(hits, h)
+			hits = append(hits, *h)
 		}
 	}
 	s.bank, s.hits, s.before, s.ended, s.behind = page.Bank, hits, page.Next, page.Next == 0, s.behind || page.Behind
@@ -261,14 +265,16 @@ func (c *Client) ownership(ctx context.Context, owner string, q *serverapi.Searc
 
 // restrictHit removes the parts that an owner may not see, and reports whether it may see the hit.
 func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *serverapi.SearchQuery, owner string) (visible bool, err error) {
-	note, key := ParseNote(h.Text), h.ID.String()
-	sender := note.SentID(owner, key) != key
 	all := h.Parts
-	facts := ownership.Facts{Committed: h.CommitNs != 0 && !q.Declined, Sender: sender}
+	facts := ownership.Facts{Committed: h.CommitNs != 0 && !q.Declined}
+	if !facts.Committed || h.ByID { // otherwise the sender does not matter, and it takes two hashes
+		note, key := ParseNote(h.Text), h.ID.String()
+		facts.Sender = note.SentID(owner, key) != key
+	}
 	h.Parts, err = ownership.VisibleParts(all, facts, c.ownership(ctx, owner, q))
 	if h.Refusal != nil {
 		restrictRefusal(ctx, c.viewer(owner), h, all)
 	}
 	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
-	return involved && (sender || !h.ByID), err // only the sender may find a payment by the text of its id
+	return involved && (facts.Sender || !h.ByID), err // only the sender may find a payment by the text of its id
 }

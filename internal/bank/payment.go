@@ -116,8 +116,9 @@ func withNames(parts []client.Part, names map[client.Account]string) (out []Part
 // seenAs returns a stored transfer as a caller sees it. Its id is the sender's text if the caller
 // sent it, and otherwise the key.
 func seenAs(who Caller, t *client.FoundTransfer, d Details, names map[client.Account]string) Payment {
-	p := Payment{ID: t.Note.SentID(who.Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
-		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String()),
+	key := t.Key.String()
+	p := Payment{ID: t.Note.SentID(who.Owner, key), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
+		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, key),
 		Details: d}
 	p.Actor = who.visibleActor(d.Actor)
 	p.Reason = t.Reason

@@ -56,11 +56,7 @@ func summarize(who Caller, p *Payment, roles Roles) *Summary {
 		return nil
 	}
 	parts := countedParts(p.Parts, p.Parts)
-	var netted []netting.Part[string]
-	for _, part := range p.Parts {
-		netted = append(netted, netting.Part[string]{From: part.From, To: part.To, Amount: part.Amount.Units, Currency: part.Currency})
-	}
-	amount, currency := netting.Summary(netted, isCompany)
+	amount, currency := netting.Summary(netted(p.Parts), isCompany)
 	s := &Summary{Currency: currency, Payers: payersOf(parts), Amount: amount.String(), Roles: roles}
 	if p.RefundOf == "" {
 		s.From, s.To = partiesOf(parts)
@@ -73,11 +69,20 @@ func summarize(who Caller, p *Payment, roles Roles) *Summary {
 	return s
 }
 
+func netted(parts []Part) []netting.Part[string] {
+	out := make([]netting.Part[string], len(parts))
+	for i, p := range parts {
+		out[i] = netting.Part[string]{From: p.From, To: p.To, Amount: p.Amount.Units, Currency: p.Currency}
+	}
+	return out
+}
+
 // payersOf returns the accounts that pay more than they receive, in the currency of the first part.
 func payersOf(parts []Part) []string {
 	payers := []string{}
+	all := netted(parts)
 	for _, p := range parts {
-		if netChange(parts, parts[0].Currency, p.From).Sign() < 0 {
+		if !netting.PaidBy(all, p.From, parts[0].Currency).IsZero() {
 			payers = appendNew(payers, p.From)
 		}
 	}

@@ -20,7 +20,7 @@ func Total[A comparable](parts []Part[A], currency api.Currency) (total api.Amou
 	for i, p := range parts {
 		samePayer := func(q Part[A]) bool { return q.From == p.From && q.Currency == currency }
 		if p.Currency == currency && !slices.ContainsFunc(parts[:i], samePayer) {
-			total, _ = total.Add(paidBy(parts, p.From, currency)) // 16 parts cannot overflow
+			total, _ = total.Add(PaidBy(parts, p.From, currency)) // 16 parts cannot overflow
 		}
 	}
 	return total
@@ -39,8 +39,8 @@ func Summary[A comparable](parts []Part[A], isCompany func(A) bool) (api.Amount,
 	return Total(counted, counted[0].Currency), counted[0].Currency
 }
 
-// paidBy returns how much more an account pays than it receives, or zero.
-func paidBy[A comparable](parts []Part[A], account A, currency api.Currency) api.Amount {
+// PaidBy returns how much more an account pays than it receives, or zero.
+func PaidBy[A comparable](parts []Part[A], account A, currency api.Currency) api.Amount {
 	var paid, received api.Amount
 	for _, p := range parts {
 		if p.Currency == currency && p.From == account {

@@ -111,6 +111,7 @@ func (m *Matches) want(p *ledger.Prefetch) {
 func (v *View) searchPage(q *serverapi.SearchQuery, matches *Matches) *serverapi.SearchPage {
 	bank := v.State.Genesis().Bank
 	page := &serverapi.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind}
+	page.Hits = slices.Grow(page.Hits, len(matches.Found))
 	for i := range matches.Found {
 		if hit, ok := v.searchHit(q, &matches.Found[i]); ok {
 			page.Hits = append(page.Hits, hit)

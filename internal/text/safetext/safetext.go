@@ -2,9 +2,9 @@ package safetext
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -41,7 +41,7 @@ func Escape(text string) string {
 
 // JSON escapes the control characters that encoding/json leaves in strings. The value is unchanged.
 func JSON(encoded []byte) []byte {
-	if !slices.ContainsFunc(encoded, func(b byte) bool { return b >= 0x7f }) {
+	if isASCII(encoded) && bytes.IndexByte(encoded, 0x7f) < 0 {
 		return encoded
 	}
 	missed := func(r rune) bool { return r >= 0x7f && isControl(r) }
@@ -58,6 +58,18 @@ func JSON(encoded []byte) []byte {
 		out = fmt.Appendf(append(out, encoded[:i]...), `\u%04x`, r)
 		encoded = encoded[i+size:]
 	}
+}
+
+// isASCII checks eight bytes at a time, because every byte of a response passes through it.
+func isASCII(text []byte) bool {
+	var all uint64
+	for ; len(text) >= 8; text = text[8:] {
+		all |= binary.LittleEndian.Uint64(text)
+	}
+	for _, b := range text {
+		all |= uint64(b)
+	}
+	return all&0x8080808080808080 == 0
 }
 
 // JSONWriter applies [JSON] to each write. A write must not end inside a character; json.Encoder
