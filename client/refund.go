@@ -13,7 +13,7 @@ import (
 )
 
 // Refund asks to pay back all or part of a committed payment. Set exactly one of Amount, Total,
-// Amounts and All. docs/reference/refunds.md, "Refunds of several parts", explains how Amount and
+// Amounts and All. docs/guide/refunds.md, "Refunds of several parts", explains how Amount and
 // Total are divided over the parts.
 type Refund struct {
 	ID      ID // the refund's own id, as in Transfer

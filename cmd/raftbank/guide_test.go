@@ -28,9 +28,9 @@ var allRightsBut = map[string]string{"read": "", "refund": "operate", "transfer"
 
 // guidePages are the pages whose examples share one bank, in reading order. Paths are relative to docs.
 var guidePages = []string{
-	"guide/accounts.md",
 	"guide/payments.md",
 	"guide/retries.md",
+	"guide/accounts.md",
 	"guide/holds.md",
 	"guide/refunds.md",
 	"guide/conditions.md",

@@ -25,7 +25,7 @@ const referenceDir = "../../docs/reference/"
 // generatedTable matches a table after a comment that says what it is generated from.
 var generatedTable = regexp.MustCompile(`(<!-- Generated: ([\w ]+)\..*-->\n\n)(?:\|.*\n)+`)
 
-// TestReference compares the pages on metrics, configuration, errors and refusals with the code. With
+// TestReference compares the pages on metrics, configuration and errors with the code. With
 // -rewrite, it generates their tables. Package httpapi checks what depends on HTTP.
 func TestReference(t *testing.T) {
 	all := load(t, "../..", func(string, string) {})
@@ -54,9 +54,10 @@ func TestReference(t *testing.T) {
 	}
 	wantSame(t, "errors.md", matches(page, "(?m)^\\| (\\d+ \\| `\\w+`)"), codes)
 
-	page = generate(t, "refusals.md", nil)
+	_, refusals, _ := strings.Cut(page, "\n## Refusals\n")
+	refusals, _, _ = strings.Cut(refusals, "\n## ")
 	reasons := append(all.find("api/reason.go", `Reason = "(\w+)"`), all.find("internal/core/ledger/text.go", `\bReason\w+: +"(\w+)"`)...)
-	wantSame(t, "refusals.md", append(matches(page, "(?m)^\\| `(\\w+)` \\|"), "none"), reasons)
+	wantSame(t, "errors.md", append(matches(refusals, "(?m)^\\| `(\\w+)` \\|"), "none"), reasons)
 }
 
 // generate returns a page with its generated tables made anew, and checks that the file is the same.

@@ -1,5 +1,5 @@
 // Package refund decides what a request for a refund pays back, and how it is sent so that at most
-// one copy of the request commits. docs/reference/refunds.md states the rules for users, and
+// one copy of the request commits. docs/guide/refunds.md states the rules for users, and
 // docs/internals/protocol/refunds.md, "Copies of one refund", explains the tombstones.
 //
 // A copy is one call with the request's id, such as a retry. A share is the amount that a refund

@@ -20,7 +20,7 @@ const (
 // result; the numbers are wire format and never change.
 type Reason uint8
 
-// Reasons. The text forms are stable and documented in docs/reference/refusals.md.
+// Reasons. The text forms are stable and documented in docs/reference/errors.md.
 const (
 	ReasonNone              Reason = 0
 	ReasonInsufficientFunds Reason = 1

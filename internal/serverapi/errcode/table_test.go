@@ -57,7 +57,7 @@ func TestReference(t *testing.T) {
 		}
 	}
 	const row = `^\| (\w+ \| (?:yes|no|in range|\d{3} \| \w+ \| \w+)) \|`
-	wantSame(t, append(find(t, "docs/reference/errors.md", row), find(t, "docs/reference/refusals.md", row)...), want)
+	wantSame(t, find(t, "docs/reference/errors.md", row), want)
 }
 
 func TestRetryTableOfTheGuide(t *testing.T) {

@@ -27,7 +27,7 @@ func TestSuiteRunsAgainOnlyIfItsInputsChange(t *testing.T) {
 		{"another suite's fixture", "lab/suites/compat/testdata/releases.txt", "good bad"},
 		{"a test that is a fixture", "lab/suites/compat/testdata/program/shop_test.go", "good bad"},
 		{"its own test", "lab/suites/clients/sdk_test.go", "good bad"},
-		{"a page that it runs", "docs/guide/clients.md", "good bad"},
+		{"a page that it runs", "docs/guide/retries.md", "good bad"},
 		{"a page outside docs", "sdk/python/README.md", "good bad"},
 		{"a file in docs that is no page", "docs/openapi.json", "good bad"},
 		{"a time limit", ".ci/sizes", "good bad"},

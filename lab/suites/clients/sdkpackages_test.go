@@ -22,9 +22,9 @@ func TestSDKForPythonPassesItsOwnTests(t *testing.T) {
 	w.with("PYTHONDONTWRITEBYTECODE=1").run(t, "pytest", "-q")
 }
 
-// followManual runs the Python program of docs/guide/clients.md twice.
+// followManual runs the Python program of docs/guide/retries.md twice.
 func (b *sdkBank) followManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guide/clients.md")
+	page, err := os.ReadFile("../../../docs/guide/retries.md")
 	check(t, err)
 	programs := regexp.MustCompile("(?s)```python\n(.*?)```").FindAllSubmatch(page, -1)
 	if len(programs) != 1 {
@@ -38,5 +38,5 @@ func (b *sdkBank) followManual(t *testing.T) {
 			t.Errorf("the program printed %q", out)
 		}
 	}
-	wantJSON(t, "the bank", b.must(t, "GET", "/v1/accounts/store:eur", ""), `{"balance":"500"}`)
+	wantJSON(t, "the bank", b.must(t, "GET", "/v1/accounts/store:eur", ""), `{"balance":"1225"}`)
 }

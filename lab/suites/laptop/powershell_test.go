@@ -59,7 +59,7 @@ func pwshPayments(u *pwshUser) {
 	// Only the variable comes from the page on PowerShell.
 	address := pwshCommands(u.t, "docs/guide/powershell.md", "$BANK")
 	script := strings.Replace(address, ":9000", ":"+port, 1)
-	for _, page := range []string{"accounts", "payments", "retries", "holds", "refunds"} {
+	for _, page := range []string{"payments", "retries", "accounts", "holds", "refunds"} {
 		script += pwshCommands(u.t, "docs/guide/"+page+".md", "curl ")
 	}
 	u.run(script)

@@ -312,17 +312,17 @@ func (s *site) moveBack() {
 	delete(s.machines, "g.example")
 }
 
-// followGuide sends the first requests of docs/guide/accounts.md, which open accounts and pay from @world,
+// followGuide sends the first requests of docs/guide/payments.md, which open accounts and pay from @world,
 // with the application's token to the client server that the page has set up.
 func (s *site) followGuide() {
 	s.t.Helper()
-	guide, err := os.ReadFile("../../../docs/guide/accounts.md")
+	guide, err := os.ReadFile("../../../docs/guide/payments.md")
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	requests := slices.DeleteFunc(blocksOf(string(guide)), func(b block) bool { return !strings.Contains(b.commands, "$BANK/v1/") })
 	if len(requests) < 2 {
-		s.t.Fatal("docs/guide/accounts.md has fewer than two blocks of requests to $BANK/v1/")
+		s.t.Fatal("docs/guide/payments.md has fewer than two blocks of requests to $BANK/v1/")
 	}
 	token := s.operator.want("cat ~/shop.token")
 	s.machines["a.example"].want(`BANK=https://localhost:9000
