@@ -12,7 +12,7 @@ import (
 )
 
 // Applications follow the bank through events, which each shard derives from its history rows
-// (docs/reference/events.md). A cross-shard transfer has rows on every participant, and a split
+// (docs/guide/events.md). A cross-shard transfer has rows on every participant, and a split
 // gives two shards the same old rows. Only one shard may report the event, or an application would
 // process a payment twice. This file reads all streams at the end of the run and counts the events.
 

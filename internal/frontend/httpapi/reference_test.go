@@ -42,11 +42,11 @@ const routesIntroduction = "# HTTP routes\n\n<!-- Generated from the OpenAPI doc
 	"[HTTP API](http.md) has the conventions, and the [OpenAPI document](../openapi.json) explains every route and field.\n\n" +
 	"*Right* is the [right](rights.md) that a token needs in a protected bank, and *Owner* says whether a token that is\n" +
 	"restricted to an owner can use the route. Required fields and parameters are **bold**. *Exportable* marks the lists that\n" +
-	"are also available as [files](exports.md).\n"
+	"are also available as [files](../guide/exports.md).\n"
 
 // otherRoutes describes the public routes that the OpenAPI document leaves out.
 var otherRoutes = map[string]string{
-	"GET /{$}":             "The [web console](console.md). The routes under `/console/` and `/demo` exist only for it.",
+	"GET /{$}":             "The [web console](../guide/console.md). The routes under `/console/` and `/demo` exist only for it.",
 	"GET /livez":           "`ok` while the client server is running.",
 	"GET /readyz":          "`ok`, or 503 while the client server is [unready](../operate/monitor.md#readiness).",
 	"GET /metrics":         "The client server's [Prometheus metrics](metrics.md#client-servers).",

@@ -7,7 +7,7 @@ type FileWarning struct {
 	Message string      `json:"message"`
 }
 
-// WarningCode is the kind of a FileWarning. docs/reference/payment-files.md explains each.
+// WarningCode is the kind of a FileWarning. docs/guide/pay-a-file.md explains each.
 type WarningCode string
 
 // The codes of warnings.

@@ -57,7 +57,7 @@ func pwshPayments(u *pwshUser) {
 	port := u.startBank(false)
 
 	// Only the variable comes from the page on PowerShell.
-	address := pwshCommands(u.t, "docs/guide/powershell.md", "$BANK")
+	address := pwshCommands(u.t, "docs/guide/windows-and-macos.md", "$BANK")
 	script := strings.Replace(address, ":9000", ":"+port, 1)
 	for _, page := range []string{"accounts", "payments", "retries", "holds", "refunds"} {
 		script += pwshCommands(u.t, "docs/guide/"+page+".md", "curl ")
@@ -85,7 +85,7 @@ func pwshCapture(u *pwshUser) {
 raftbank account open hotel:eur --currency EUR
 raftbank transfer "@world" ana:eur 50.00
 raftbank hold ana:eur hotel:eur 30.00 --for 1d --id booking-12
-` + pwshCommands(u.t, "docs/guide/powershell.md", "raftbank hold capture"))
+` + pwshCommands(u.t, "docs/guide/windows-and-macos.md", "raftbank hold capture"))
 	u.wantBalances(map[string]string{"ana:eur": "4000", "hotel:eur": "0", "@fees": "1000"})
 
 	// A transfer without the quotes fails, and the message names the cause.

@@ -1,5 +1,5 @@
 // Package payfile reads tables of payments and of accounts as people and spreadsheets save them.
-// docs/reference/payment-files.md describes the accepted forms for users.
+// docs/guide/pay-a-file.md describes the accepted forms for users.
 //
 // ReadPayments and ReadAccounts read their input once, to the end, and keep the result in a spool.
 // The caller can therefore check a whole file before it acts on the first line, in constant memory.

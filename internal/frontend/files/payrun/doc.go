@@ -6,7 +6,7 @@
 // ids that another batch has used, repeats.go files without such ids that another batch has run, and
 // copies.go edited copies of either. rerun.go, undone.go and stillpaid.go check a batch that has run
 // or was undone, and advice.go says how to go on. The section below covers refused lines,
-// and docs/reference/payment-files.md lists what cannot be detected.
+// and docs/guide/pay-a-file.md lists what cannot be detected.
 //
 // Package payfile has read the file before. A run passes over it twice, one window of lines at a
 // time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
