@@ -22,7 +22,6 @@ section() {
     section configuration CONFIGURATION
     section metrics METRICS
     section limits LIMITS
-    section quotas QUOTAS
   } |
     sed -E 's/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' | awk -F ' *[|] *' '
     /^[|]-/ { split(heading, head); line = ""; next }

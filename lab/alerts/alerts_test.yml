@@ -228,7 +228,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, shard: C1}
             exp_annotations:
-              summary: "The time of C1 is 1h 0m 0s ahead of its servers' clocks. Payments are dated in the future, and holds may expire early. See Clocks in the operations guide."
+              summary: "The time of C1 is 1h 0m 0s ahead of its servers' clocks. Payments are dated in the future, and holds may expire early. See docs/operate/troubleshoot.md#wrong-clocks."
 
   - name: a backup that is older than a day
     interval: 1m

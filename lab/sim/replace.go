@@ -17,7 +17,7 @@ import (
 // A server that has lost its disk has forgotten its Raft votes and its log, so it must not return
 // as the same member. An operator replaces it: the empty data directory gets a new Raft id, and the
 // leader removes the old member, adds the new one as a learner, and promotes it to a voter once it
-// has caught up (docs/operate/replace-a-machine.md).
+// has caught up (docs/operate/machines.md).
 //
 // This file imitates that operator while other faults continue. It checks that no learner is
 // promoted too early, and that no server falsely reports a lost majority, which means that too few

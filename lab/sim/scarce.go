@@ -4,7 +4,7 @@ import "slices"
 
 // A bank that runs short of resources must refuse new work instead of crashing. A leader refuses
 // new accounts and holds that would exceed its memory limit, and a nearly full disk can make a
-// cluster refuse new transfers (docs/operate/capacity.md).
+// cluster refuse new transfers (docs/operate/sizing.md).
 //
 // The fault "scarce" provokes both refusals, while the usual checkers watch the outcomes. It gives
 // servers a small memory limit, and sometimes reports that only 1% of a disk is free, or 4%,

@@ -7,7 +7,7 @@ import (
 )
 
 // A leader hands leadership to a follower if its own disk is slow, meaning that syncs take 100 ms
-// or more (docs/operate/network-and-disks.md). It also hands over to its cluster's preferred
+// or more (docs/operate/troubleshoot.md). It also hands over to its cluster's preferred
 // leader, which is chosen to spread the leaders over the machines. Neither kind of handover may
 // lose or repeat a request that is in flight.
 //

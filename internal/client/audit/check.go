@@ -261,7 +261,7 @@ func (p *pass) judge(before *pass) opsapi.Check {
 	switch {
 	case violation != "":
 		out.OK, out.Note = new(bool), violation
-		out.Error = &api.Error{Code: api.CodeViolation, Message: violation, Phase: wire.AdminCheck, Hint: "do not change any data directory; see docs/operate/check.md"}
+		out.Error = &api.Error{Code: api.CodeViolation, Message: violation, Phase: wire.AdminCheck, Hint: "do not change any data directory; see docs/operate/audit.md"}
 	case exact:
 		ok := true
 		out.OK, out.Note = &ok, p.downNote()

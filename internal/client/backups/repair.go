@@ -189,7 +189,7 @@ func (r *repairRun) refusal(servers []opsapi.ServerStorageCheck) *api.Error {
 	for _, s := range servers {
 		if why := r.target(s.Server).Refusal; why != nil && !passed(s) {
 			return &api.Error{Code: api.CodeViolation, Phase: phaseRepair, Message: why.Error(),
-				Hint: "keep the servers running and try another backup. If none helps, see docs/operate/damaged-data.md"}
+				Hint: "keep the servers running and try another backup. If none helps, see docs/operate/troubleshoot.md"}
 		}
 	}
 	return nil

@@ -6,7 +6,7 @@ package ledger
 //
 // On one Linux server with a million accounts whose names have 20 characters, each took 200 bytes
 // of live data, and about 450 of peak resident memory, including the rest of the server. The
-// sizing rule in docs/operate/capacity.md comes from these averages.
+// sizing rule in docs/operate/sizing.md comes from these averages.
 const (
 	accountBytes  = 280 // every account
 	indexedBytes  = 200 // in addition for one that was opened, without its name

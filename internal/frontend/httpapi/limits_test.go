@@ -65,8 +65,9 @@ func TestReferenceBankLimits(t *testing.T) {
 
 // TestReferenceLimits compares the limits and quotas of a client server with the code.
 func TestReferenceLimits(t *testing.T) {
-	section := between(limitsPage(t, "limits.md"), "## HTTP requests", "## Memory of a client server") +
-		between(limitsPage(t, "quotas.md"), "## Quotas of a client server", "## Quotas of a server")
+	page := limitsPage(t, "limits.md")
+	section := between(page, "## HTTP requests", "## Memory of a client server") +
+		between(page, "### Quotas of a client server", "### Quotas of a server")
 	l, row := newLimiters(), fmt.Sprintf
 	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
 		row("| URL and headers | %d KiB, or %d KiB with single sign-on |", maxHeaderBytes>>10, maxSignOnHeaderBytes>>10),

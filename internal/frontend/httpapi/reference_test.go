@@ -40,7 +40,7 @@ const regenerateRoutes = "go test ./internal/frontend/httpapi -run TestReference
 
 const routesIntroduction = "# HTTP routes\n\n<!-- Generated from the OpenAPI document and the routes' rights. Do not edit; run: " + regenerateRoutes + " -->\n\n" +
 	"[HTTP API](http.md) has the conventions, and the [OpenAPI document](../openapi.json) explains every route and field.\n\n" +
-	"*Right* is the [right](rights.md) that a token needs in a protected bank, and *Owner* says whether a token that is\n" +
+	"*Right* is the [right](../operate/tokens.md#rights) that a token needs in a protected bank, and *Owner* says whether a token that is\n" +
 	"restricted to an owner can use the route. Required fields and parameters are **bold**. *Exportable* marks the lists that\n" +
 	"are also available as [files](exports.md).\n"
 

@@ -4,7 +4,6 @@ package chart
 
 import (
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -24,14 +23,7 @@ func TestLint(t *testing.T) {
 }
 
 func TestValuesInTheGuideRender(t *testing.T) {
-	pages, err := filepath.Glob("../../../docs/operate/kubernetes-*.md")
-	require.NoError(t, err)
-	require.NotEmpty(t, pages)
-	guide := readFile(t, chartDir+"/README.md")
-	for _, page := range pages {
-		guide += readFile(t, page)
-	}
-
+	guide := readFile(t, "../../../docs/operate/kubernetes.md")
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(guide, -1)
 	if len(blocks) == 0 {
 		t.Fatal("the guide has no values")

@@ -14,8 +14,6 @@ import (
 	"time"
 )
 
-const chartDir = "../../../packaging/helm/raftbank"
-
 // operator runs commands on a workstation, among them the shell blocks of the chart's guide.
 type operator struct {
 	t      *testing.T
@@ -28,21 +26,16 @@ func newOperator(t *testing.T, env ...string) *operator {
 	return &operator{t: t, dir: t.TempDir(), env: append(os.Environ(), env...), blocks: guideBlocks(t)}
 }
 
-// guideBlocks returns the shell blocks of the chart's guide by heading. The guide is the chart's
-// README and the pages on Kubernetes in docs/operate.
+// guideBlocks returns the shell blocks of the chart's guide, docs/operate/kubernetes.md, by heading.
 func guideBlocks(t *testing.T) map[string][]string {
-	pages, err := filepath.Glob("../../../docs/operate/kubernetes-*.md")
+	text, err := os.ReadFile("../../../docs/operate/kubernetes.md")
 	must(t, err)
 	blocks := map[string][]string{}
 	shellBlock := regexp.MustCompile("(?s)```sh\n(.*?)```")
-	for _, page := range append(pages, chartDir+"/README.md") {
-		text, err := os.ReadFile(page)
-		must(t, err)
-		for section := range strings.SplitSeq(string(text), "\n## ") {
-			heading, _, _ := strings.Cut(section, "\n")
-			for _, block := range shellBlock.FindAllStringSubmatch(section, -1) {
-				blocks[heading] = append(blocks[heading], block[1])
-			}
+	for _, section := range regexp.MustCompile("\n###? ").Split(string(text), -1) {
+		heading, _, _ := strings.Cut(section, "\n")
+		for _, block := range shellBlock.FindAllStringSubmatch(section, -1) {
+			blocks[heading] = append(blocks[heading], block[1])
 		}
 	}
 	return blocks

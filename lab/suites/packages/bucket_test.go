@@ -19,7 +19,7 @@ func (s *site) createBucket() {
 		systemd-run python3 /root/bucket.py 192.0.2.100 8333
 		until curl --silent --fail http://192.0.2.100:8333/; do sleep 0.1; done`)
 
-	const name = "docs/operate/continuous-backups.md"
+	const name = "docs/operate/back-up.md"
 	page, err := os.ReadFile("../../../" + name)
 	if err != nil {
 		s.t.Fatal(err)

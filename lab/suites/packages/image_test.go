@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestImage runs the container commands of install.md and containers.md with Podman.
+// TestImage runs the container commands of install.md with Podman.
 func TestImage(t *testing.T) {
 	m := bootWithPodman(t)
 	imageArchive(t, m.files)
@@ -102,11 +102,11 @@ func bankInOneContainer(m *machine, start, tokens, recreate string) {
 	m.want("docker logs bank", "forbids a new bank")
 }
 
-// serverPerContainer runs the command of containers.md for each of three servers. They share the
+// serverPerContainer runs the command of install.md for each of three servers. They share the
 // machine, which has all three host names, but each has a directory of its own.
 func serverPerContainer(m *machine) {
 	t := m.t
-	run := onPage(t, "containers.md", `(?s)\n\$ (docker run .*?)\n`+"```")
+	run := onPage(t, "install.md", `(?s)\n\$ (docker run .*?)\n`+"```")
 	// start runs a command as if the user nobody had typed it with sudo, and returns the container.
 	start := func(command string, server int) string {
 		command = strings.Replace(command, "server 1", fmt.Sprint("server ", server), 1)

@@ -379,7 +379,7 @@ func (s *site) giveNext() {
 
 // blocksByTitle reads the commands of the pages in docs/operate, and checks that order has exactly
 // their titles. It leaves out install.md, whose commands TestDebianPackage and TestImage run, and
-// the pages on Kubernetes, which lab/suites/kube runs.
+// kubernetes.md, which lab/suites/kube runs.
 func blocksByTitle(t *testing.T) map[string][]string {
 	t.Helper()
 	pages, err := filepath.Glob("../../../docs/operate/*.md")
@@ -390,7 +390,7 @@ func blocksByTitle(t *testing.T) map[string][]string {
 	pageOf := map[string]string{}
 	for _, name := range pages {
 		base := filepath.Base(name)
-		if base == "install.md" || strings.HasPrefix(base, "kubernetes-") {
+		if base == "install.md" || base == "kubernetes.md" {
 			continue
 		}
 		page, err := os.ReadFile(name)

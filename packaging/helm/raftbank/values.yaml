@@ -48,7 +48,7 @@ decimals: {}
 
 servers:
   # The volume of each server. To change these values, see "Enlarging the volumes" in
-  # docs/operate/kubernetes-maintenance.md.
+  # docs/operate/kubernetes.md.
   volume:
     size: 20Gi
     # The default is the default StorageClass.
@@ -125,7 +125,7 @@ backup:
 
 # A CronJob that verifies the newest backup, and removes old backups and erased text. For a bucket,
 # prune and restore default to the S3 settings of backup; see "Access to the bucket" in
-# docs/operate/kubernetes-backups.md.
+# docs/operate/kubernetes.md.
 prune:
   # Enables it: a cron schedule in UTC, such as "0 3 * * *".
   schedule: ""

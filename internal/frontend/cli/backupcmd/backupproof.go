@@ -85,7 +85,7 @@ func historyError(p *backup.Point, r *proof.Report) error {
 	}
 	err := exit.Errorf(client.CodeViolation, "backup %s does not match the checkpoints: %s", p.Name(), r.Problems[0].Message)
 	if r.Problems[0].Kind == proof.KindForked {
-		return err.Hint("a restore and a forgery look alike here: see docs/operate/after-a-restore.md")
+		return err.Hint("a restore and a forgery look alike here: see docs/operate/audit.md")
 	}
 	return err
 }

@@ -67,7 +67,7 @@ func NewBenchCmd(a *app.App) *cobra.Command {
 			"The cards workload sends the purchases of the same customers: a hold, an adjustment for one in five, and a forced capture to @world with a fee. "+
 			"A purchase counts as one transfer, also for --rate and --in-flight. The row \"authorization\" has the latency of the holds alone.\n\n"+
 			"A shard is the part of the bank that one cluster stores. Bytes per transfer are summed over all replicas: \"stored\" is what stays on "+
-			"disk, while \"log\" and \"disk\" count what was written. To size a bank, see docs/operate/capacity.md.\n\n"+
+			"disk, while \"log\" and \"disk\" count what was written. To size a bank, see docs/operate/sizing.md.\n\n"+
 			"After the load, it checks that no money was lost and that the replicas agree.\n\n"+
 			"Exit codes: 0 success, 1 a spawned server exited, 4 the spawned bank could not be checked, 7 the check found a violation, "+
 			"130 interrupted (the partial result is printed).",

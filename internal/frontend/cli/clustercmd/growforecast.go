@@ -53,5 +53,5 @@ func splitForecastText(f *client.Forecast, parent shard.ID) (text string, falls 
 			forecastText(f), 100*s.CrossShare, change), false
 	}
 	return fmt.Sprintf("%s\nWarning: this split would lower the bank's capacity by about %d%%, because %.0f%% of payments would cross clusters. "+
-		"To avoid that, see docs/operate/keep-payments-in-a-cluster.md.", forecastText(f), -change, 100*s.CrossShare), true
+		"To avoid that, see docs/operate/sizing.md.", forecastText(f), -change, 100*s.CrossShare), true
 }

@@ -201,7 +201,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The time of {{ $labels.shard }} is {{ $value | humanizeDuration }} ahead of its servers' clocks. Payments are dated in the future, and holds may expire early. See Clocks in the operations guide."
+          summary: "The time of {{ $labels.shard }} is {{ $value | humanizeDuration }} ahead of its servers' clocks. Payments are dated in the future, and holds may expire early. See docs/operate/troubleshoot.md#wrong-clocks."
 
       - alert: RaftbankNoBackup
         expr: time() - max by (shard) (raftbank_server_last_backup_timestamp_seconds) > 26 * 3600

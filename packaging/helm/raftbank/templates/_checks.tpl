@@ -122,7 +122,7 @@ see the others' values, so each leaves a mark in .Release, which they share.
 {{- define "raftbank.checkNoStatefulSets" -}}
 {{- range include "raftbank.clusters" . | fromJsonArray }}
   {{- if lookup "apps/v1" "StatefulSet" $.Release.Namespace .name }}
-    {{- fail (printf "servers.volume cannot be changed while the StatefulSet %s exists; see \"Enlarging the volumes\" in docs/operate/kubernetes-maintenance.md" .name) }}
+    {{- fail (printf "servers.volume cannot be changed while the StatefulSet %s exists; see \"Enlarging the volumes\" in docs/operate/kubernetes.md" .name) }}
   {{- end }}
 {{- end }}
 {{- end }}
