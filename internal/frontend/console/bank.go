@@ -18,7 +18,7 @@ const (
 	maxInDoubt = 3
 )
 
-// Bank is what the console needs beyond the HTTP API. *client.Client implements it.
+// Bank is what the console needs beyond the HTTP API. *opsclient.Client implements it.
 type Bank interface {
 	Names(context.Context, ...client.Account) map[client.Account]string
 	InDoubt(context.Context) (opsapi.InDoubt, error)

@@ -22,7 +22,7 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// Bank is what the API needs of a client. *client.Client implements it.
+// Bank is what the API needs of a client. *opsclient.Client implements it.
 type Bank interface {
 	bank.Client
 

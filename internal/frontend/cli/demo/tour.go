@@ -40,7 +40,7 @@ type Options struct {
 	Observe func(client.Result)
 }
 
-// Client is the part of *client.Client that the demo needs.
+// Client is the part of *opsclient.Client that the demo needs.
 type Client interface {
 	Transfer(context.Context, client.Transfer) (client.Result, error)
 	LookUp(context.Context, []client.Transfer) ([]client.Known, error)

@@ -47,7 +47,7 @@ type Bank struct {
 	delayed map[int]bool
 }
 
-// Client is the part of *client.Client that a Bank needs.
+// Client is the part of *opsclient.Client that a Bank needs.
 type Client interface {
 	Balance(context.Context, client.Account) (client.AccountBalance, error)
 	Transfer(context.Context, client.Transfer) (client.Result, error)
