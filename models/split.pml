@@ -1,4 +1,4 @@
-/* split.pml - transfers stay atomic while a cluster is split (docs/internals/protocol/across-a-split.md).
+/* split.pml - transfers stay atomic while a cluster is split (docs/internals/protocol/splits.md).
  *
  * C1 has the accounts L and R, and C2 has X. The new cluster C4 takes over R. With SECOND, some accounts then move on to C5.
  *

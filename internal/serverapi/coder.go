@@ -27,7 +27,7 @@ const Compact Encoding = "c1"
 const usualAnswerBytes = 1024
 
 // coder either writes or reads the fields that it is given, so one function defines a layout for
-// both directions. docs/internals/formats/pages.md has the encoding of each type of field.
+// both directions. The package comment has the encoding of each type of field.
 type coder struct {
 	out []byte
 	in  *codec.Reader // nil while writing

@@ -8,7 +8,7 @@ import (
 )
 
 // A leader must not answer or propose anything before a job has read the old rows that it needs
-// (docs/internals/protocol/disk-reads.md). Otherwise one block that is damaged on all replicas would
+// (docs/internals/protocol/reads.md). Otherwise one block that is damaged on all replicas would
 // stop the shard. This checker needs no damage: it watches every read of a leader's event loop.
 //
 // A row counts as old if it was on disk when the leader was last idle. Everything that the leader

@@ -8,7 +8,7 @@ import (
 // Every request carries the version of the placement table by which it was routed. Suppose that a
 // split has moved a vote from C1 to C4, and a shard with the old table asks C1 about that vote. If
 // it took C1's answer for a participant's, it could abort a transfer that C4 commits. See
-// docs/internals/protocol/across-a-split.md.
+// docs/internals/protocol/splits.md.
 //
 // A server may answer a request only under the version of the placement table by which the request
 // was routed. Breaking this rule does visible harm only if other messages arrive in a certain

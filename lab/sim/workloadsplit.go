@@ -20,7 +20,7 @@ import (
 // Suppose that C1 votes yes on a payment to C2, and a split moves that vote to C4. C1 can then
 // still write a tombstone for the id, which is a promise never to vote yes, and sign a certificate
 // of it. If C2 took that for a participant's no, it would abort a payment that C4 commits
-// (docs/internals/protocol/across-a-split.md).
+// (docs/internals/protocol/splits.md, "Rules for requests and certificates").
 //
 // This file keeps requests in flight around SPLIT, often on the parent's last founding account
 // (r.Last), which moves. It also imitates malicious clients that misuse tombstones, tables and

@@ -30,7 +30,7 @@
 //     paused (docs/internals/protocol/audits.md).
 //   - The engine routes only by tables that servers have sent. A newer table reroutes the transfers
 //     in flight, and restarts resolutions and audits, so that "all shards" are those of one version
-//     (docs/internals/protocol/across-a-split.md).
+//     (docs/internals/protocol/splits.md).
 //   - Transfers are not sent again while their server shows signs of life, and are refused before
 //     their deadline only under overload, or with Options.FailFast (health.go).
 //   - Queues, batches, retries and the number of transfers in flight are limited.

@@ -77,7 +77,7 @@ func (e *Engine) versionsDiffer(r *request, reply *wire.Reply) bool {
 
 // onOtherVersion sends a request's items again, after giving the shard the engine's table if it is
 // behind. Only this copy was refused: an earlier one may have been applied
-// (docs/internals/protocol/across-a-split.md).
+// (docs/internals/protocol/splits.md).
 func (e *Engine) onOtherVersion(r *request, reply *wire.Reply) {
 	if reply.Table.Version() < e.placement.Version() {
 		e.deliverTable(r.cluster)

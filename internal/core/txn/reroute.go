@@ -8,7 +8,7 @@ import (
 )
 
 // This file handles a new placement table for transfers that are in progress
-// (docs/internals/protocol/across-a-split.md).
+// (docs/internals/protocol/splits.md).
 
 // OrderBy makes the coordinator ask payer shards in table order. Call it before Start, with the map
 // of the routing. Without it the order is by id, which is the same until the first split.

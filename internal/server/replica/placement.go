@@ -12,7 +12,7 @@ import (
 )
 
 // A request is served only under the version of the placement table by which its caller routed it
-// (docs/internals/protocol/across-a-split.md). admit checks the version when the request arrives.
+// (docs/internals/protocol/splits.md). admit checks the version when the request arrives.
 // Log commands carry the version, and the ledger checks it again when it applies them. Scans and
 // counts check it when they finish. All other waiting requests are rejected by changeTable.
 
