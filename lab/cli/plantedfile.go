@@ -19,7 +19,7 @@ import (
 // profilesHeader heads a file of profiles.
 const profilesHeader = `# Each line has a planted bug, its budget of seeds, and the flags of raftlab sim under which one of
 # those seeds must catch it. Seeds count from 1; only a rare bug names a --seed to start from.
-# Written by raftlab planted --record. See docs/internals/testing/planted-bugs.md.
+# Written by raftlab planted --record. See docs/internals/simulation.md.
 `
 
 // profile says how the simulator searches for a planted bug.

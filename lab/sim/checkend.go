@@ -12,7 +12,7 @@ import (
 // the bank must settle: every shard has a leader, its healthy replicas have applied the whole log,
 // no transfer is prepared, and no client is waiting. Only then can the checker compare the outcomes
 // that clients received with the shards' lasting state. See "Phases of a run" in
-// docs/internals/testing/simulation.md.
+// docs/internals/simulation.md.
 
 // settled reports whether the bank has recovered from the faults and has no work left.
 func (k *checker) settled() bool { return k.unsettled() == "" }

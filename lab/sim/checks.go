@@ -56,7 +56,7 @@ const (
 	CheckLoss         Check = "loss"         // a shard stops when it has evidence of lost data
 )
 
-// Checks lists all checkers. docs/internals/testing/checkers.md describes each of them.
+// Checks lists all checkers. docs/internals/simulation.md describes each of them.
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckFinal, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,

@@ -20,7 +20,7 @@ import (
 // sectors and loses power before the sync, any subset of the three may survive.
 //
 // This file has the file system and its transient faults, diskfile.go has open files, and
-// diskdamage.go corrupts durable data. docs/internals/testing/simulation.md has the fault model.
+// diskdamage.go corrupts durable data. docs/internals/simulation.md has the fault model.
 
 // sectorBytes is the unit that a disk writes atomically.
 const sectorBytes = 512

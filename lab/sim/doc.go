@@ -10,7 +10,7 @@
 // cross-shard protocol, the log and history files, the wire encoding and the client's session.
 // The network, the file system, the clocks and the scheduling are simulated, and a table in memory
 // replaces Pebble. The simulator therefore cannot find data races, or bugs in the TCP transport,
-// package daemon, the HTTP API or Pebble. For those, see docs/internals/testing/real-processes.md.
+// package daemon, the HTTP API or Pebble. For those, see docs/internals/testing.md.
 //
 // # Terms
 //
@@ -88,13 +88,44 @@
 //     until the other servers have settled.
 //  4. The final checks examine the whole history.
 //
-// The first violation ends the run and names its checker. docs/internals/testing/checkers.md lists
-// the promise that each checker guards.
+// The first violation ends the run and names its checker. docs/internals/simulation.md lists the
+// promise that each checker guards.
+//
+// In three seeds of ten, every message takes at least 6 to 15 ms, so that leaders keep several
+// entries in flight. Most seeds have transfers over three or more shards, with payers on several.
+//
+// # What a run counts
+//
+// A fault is counted when it takes effect. Killing a server that is already down counts nothing,
+// and neither does damage that the fault model forbids. I/O faults count once for each operation
+// that they hit. "at-split" counts the aimed faults that took effect at once, and "beyond" counts
+// the disks that were damaged beyond the fault model.
+//
+// Faults may defeat every query of a run's clients. The checkers "past" and "books" therefore also
+// query the shards' final states, and fail if they cannot compare the results. The exceptions are
+// an unfinished upgrade from format level 1, damage beyond the fault model, and an audit that waits
+// for a prepared transfer. The report counts both the comparisons and these exceptions.
+//
+// # What other tests cover
+//
+//   - TestSplitsChangeNoAnswer compares every kind of read, including searches, between a bank that
+//     splits and one that does not.
+//   - Package store's tests crash at every file operation of packing, erasing and repairing.
+//   - The tests of packages transport and replica check the rights.
+//   - The checker "ids" leaves out a payment that a faulty client has sent straight to a server,
+//     because it has no ticket. Without Options.IDCheck, clients act as with --skip-id-check.
+//   - No leader proposes finish(commit) of an unknown transfer, so a unit test covers that rare line.
+//
+// Some faults occur only if --faults names them. These flags of go test run three of them longer:
+//
+//	-run Scarce -scarce-seeds 100
+//	-run SlowDisks -slow-disk-handovers 100
+//	-run KeyChanges -key-seeds 100
 //
 // # The fault model
 //
 // At most a minority of a shard's replicas lose their disks, and each block of the history stays
-// intact on at least one replica (docs/internals/testing/simulation.md). Crashes, power failures,
+// intact on at least one replica (docs/internals/simulation.md). Crashes, power failures,
 // partitions and wrong clocks may hit any number of servers.
 //
 // Some seeds exceed this model on purpose. With plan.beyond, the bank may stop but must stay

@@ -15,7 +15,7 @@ import (
 //
 // The history can change while a request is in flight. This file therefore computes the page from
 // the shard's truth twice, at the request and at the reply, and requires the server's page to lie
-// between the two (docs/internals/testing/checkers.md).
+// between the two (docs/internals/simulation.md).
 
 // feedReaders imitates consumers of the event feed, in one seed of four. A server builds each page
 // in a background job, so erasures, splits, elections and disk damage can happen between the page's

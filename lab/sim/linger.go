@@ -9,7 +9,7 @@ import (
 // The bank promises progress as long as a majority of each shard is healthy. If the liveness phase
 // always healed every server, it would hide a bug in which a shard waits for all three of its
 // servers instead of two. With plan.linger, a minority therefore stays faulty ("in trouble") until
-// the other servers have settled (docs/internals/testing/simulation.md).
+// the other servers have settled (docs/internals/simulation.md).
 
 // trouble is a lasting fault of one server whose shard is otherwise healthy, or "" for none.
 type trouble string

@@ -12,7 +12,7 @@ import (
 // restarted, and heal ends the remaining transient faults when the liveness phase begins.
 //
 // This file has the faults of processes and clocks. The others are in nemesisnet.go and
-// nemesisdisk.go. docs/internals/testing/simulation.md describes the fault model.
+// nemesisdisk.go. docs/internals/simulation.md describes the fault model.
 
 // nemesis injects faults and ends them. The name comes from Jepsen.
 type nemesis struct {

@@ -13,7 +13,7 @@ import (
 // A run is configured in two steps. Options are what the user asks for, usually with the flags of
 // raftlab sim. drawPlan then draws everything else from the seed. Files and memory budgets are far
 // smaller than in production, so that a short run fills log segments and writes checkpoints.
-// docs/internals/testing/simulation-options.md describes the optional parts of a run.
+// docs/internals/simulation.md describes the optional parts of a run.
 
 // Options configures one run. Sizes that are zero are drawn from the seed.
 type Options struct {
@@ -105,7 +105,7 @@ func (o Options) Validate() error {
 	case planted.Built:
 		return fmt.Errorf("unknown planted bug %q", o.Planted)
 	default:
-		return errors.New("this binary was built without planted bugs: see docs/internals/testing/planted-bugs.md")
+		return errors.New("this binary was built without planted bugs: see docs/internals/simulation.md")
 	}
 }
 

@@ -141,13 +141,13 @@ func TestPanicOutsideAnEventIsAViolation(t *testing.T) {
 }
 
 func TestDocsListEveryChecker(t *testing.T) {
-	text, err := os.ReadFile("../../docs/internals/testing/checkers.md")
+	text, err := os.ReadFile("../../docs/internals/simulation.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range Checks() {
 		if !strings.Contains(string(text), "| `"+string(c)+"` | ") {
-			t.Errorf("docs/internals/testing/checkers.md has no row for the checker %s", c)
+			t.Errorf("docs/internals/simulation.md has no row for the checker %s", c)
 		}
 	}
 }

@@ -26,7 +26,7 @@ import (
 //
 // Run builds the bank and takes it through the phases that doc.go describes. The time limits of the
 // liveness phase catch bugs that give no wrong answer, such as a transfer that stays prepared and
-// keeps its payer's money reserved forever. See docs/internals/testing/simulation.md.
+// keeps its payer's money reserved forever. See docs/internals/simulation.md.
 
 // event is something that happens at a simulated time.
 type event struct {

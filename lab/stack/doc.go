@@ -8,6 +8,22 @@
 //
 //	go test ./lab/stack -run TestSeeds -seed 7 -seeds 1 -count 20
 //
+// # A run
+//
+// Each seed starts a protected bank of one to three clusters with two client servers. Customers pay,
+// refund, hold and capture, and a thief tries revoked tokens. Three of these faults then strike, one
+// after another, for 14 seconds each:
+//
+//   - A server crashes, or a cluster's majority crashes while the client servers restart. Disks keep
+//     only what was synced.
+//   - A client server restarts.
+//   - Connections are reset, or hang in one direction or both.
+//   - A server refuses new connections.
+//   - A server is cut off in one direction, or a machine with a client server in both.
+//   - Syncs of the log take up to 600 ms.
+//   - Each read of the history takes up to 10 ms, while eight callers read statements.
+//   - One block of a leader's history takes a minute to read, and an application keeps asking for it.
+//
 // # What must hold
 //
 //   - Every balance equals its customer's own list, or is marked as provisional.

@@ -9,17 +9,22 @@
 // examples/clients and the driver in testdata, and runs both against a protected bank of real
 // processes. A proxy in between fails the test if the driver leaves out an operation, loses
 // responses to test the example's retries, and plays a later version with new fields and values.
-// Schemathesis then sends generated requests, and compares the responses with the document.
+// Schemathesis then sends generated requests, and compares the responses with the document. For a
+// longer run, add -run TestClients/schemathesis -seed 7 -examples 100. After changing a route, update
+// the document with go test ./internal/frontend/httpapi -run OpenAPI -rewrite.
 //
 // Further tests run the examples that use the Python SDK. Those of examples/books,
 // examples/importer and examples/lending compare their figures with hledger's, and so need hledger.
 //
 // TestSDKScenarios runs the table in scenarios_test.go through sdk/python and sdk/typescript. The
 // drivers in testdata/sdk only make the calls, faults_test.go is the proxy, and oracle_test.go
-// checks the outcomes. The released SDKs run it too; see released_test.go.
+// checks the outcomes. The released SDKs run it too, except for scenarios that were fixed later; see
+// released_test.go. The table runs again with calls combined into batches. To run a part of it, add
+// -run TestSDKScenarios/python-async/capture.
 //
 // TestSDKAndAPIAdviceCanBeFollowed obeys the answers to every error code in advicerows_test.go, through
-// HTTP, Go and both SDKs, against banks in memory. A new code needs a row there.
+// HTTP, Go and both SDKs, against banks in memory. A new code needs a row there. Codes that cannot be
+// provoked, such as overflow and internal, come from a proxy, and so do not run in Go.
 //
 // TestSDKCallsEndByTheirDeadlines makes many calls of one client through a faulty proxy; see -calls.
 //
