@@ -6,6 +6,8 @@
 //
 //	go test -tags chaos -count=1 -timeout 30m -v ./lab/suites/chaos -duration 5m -seed 1
 //
+// The seed draws the plan; processes and clocks are real, so that a seed does not repeat a run exactly.
+//
 // # Faults
 //
 //   - kill -9 of one server, a whole cluster or all nine: on average at least one server every 5 s.
@@ -37,6 +39,4 @@
 // It then sends every payment again and compares every balance:
 //
 //	go test -tags chaos -count=1 -timeout 30m -v ./lab/suites/chaos -run TestSplits -splits 50
-//
-// The seed draws the plan; processes and clocks are real, so that a seed does not repeat a run exactly.
 package chaos
