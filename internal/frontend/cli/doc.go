@@ -9,7 +9,6 @@
 //   - bookstable: the company's chart and reports as tables
 //   - shell: the interactive shell and scripts
 //   - precheck: checks of a transfer that need no server
-//   - payrun: running a payment file
 //   - deploy: the files that init writes, and the paths and ports of a local bank
 //   - supervisor: starting and watching server processes
 //   - sandbox: a throwaway bank with injected faults

@@ -35,7 +35,7 @@
 // A request can have many items, such as the transfers of a batch. A result answers one item. A
 // status such as BUSY or LOST answers all items that have no result yet.
 //
-// # The way of a query
+// # How a query is served
 //
 // A query is any request of a client that is not served at once, as transfers are. It takes these
 // steps, and can end with a refusal at each:

@@ -36,7 +36,7 @@ func NewAccountImportCmd(a *app.App) *cobra.Command {
 	cmd := a.NewCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
 		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line, "+
 			"state, max_balance, effective date and a company account's type, payout and refundable. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
-			"line is invalid, or an unknown column could hold money, nothing is sent.\n\n"+
+			"line is invalid, or a column is unknown, nothing is sent.\n\n"+
 			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
 			"another bank. Holds are not moved.\n\n"+
 			"Balances are paid in from @world, and the accounts must not have received money in any other way. If the "+
