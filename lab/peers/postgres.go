@@ -106,33 +106,42 @@ type postgres struct {
 	numbers    map[string]int64 // of the shop workload's accounts, by name
 }
 
-// findPostgres returns the directory of PostgreSQL's programs.
-func findPostgres(named string) (string, error) {
-	candidates := []string{named}
-	if named == "" {
-		candidates, _ = filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is right
-		slices.Sort(candidates)
-		slices.Reverse(candidates)
-		if path, err := exec.LookPath("postgres"); err == nil {
-			if real, err := filepath.EvalSymlinks(path); err == nil {
-				candidates = append(candidates, filepath.Dir(real))
-			}
-		}
+// postgresMajor is the version of PostgreSQL with which the published figures are measured.
+const postgresMajor = "18"
+
+// findPostgres returns the directory of PostgreSQL's programs, and their version. Unless a directory
+// is named, they must be on the PATH and of postgresMajor, so that no older version is measured by
+// mistake.
+func findPostgres(named string) (dir, release string, err error) {
+	program, err := exec.LookPath(filepath.Join(named, "postgres"))
+	if err != nil {
+		return "", "", postgresMissing(err)
 	}
-	for _, dir := range candidates {
-		if _, err := os.Stat(filepath.Join(dir, "initdb")); err == nil {
-			return dir, nil
-		}
+	if program, err = filepath.EvalSymlinks(program); err != nil {
+		return "", "", err
 	}
-	return "", fmt.Errorf("PostgreSQL %w: no initdb in %s", errNotHere, strings.Join(candidates, ", "))
+	version, err := exec.Command(program, "--version").Output()
+	if err != nil {
+		return "", "", err
+	}
+	release = strings.TrimSpace(strings.TrimPrefix(string(version), "postgres (PostgreSQL)"))
+	if named == "" && !strings.HasPrefix(release, postgresMajor+".") {
+		return "", "", postgresMissing(fmt.Errorf("%s has version %s", program, release))
+	}
+	return filepath.Dir(program), release, nil
+}
+
+func postgresMissing(cause error) error {
+	const install = "micromamba create -y -p /tmp/postgres -c conda-forge postgresql=" + postgresMajor
+	return fmt.Errorf("PostgreSQL %s %w: %w; run %q, and add --postgres /tmp/postgres/bin", postgresMajor, errNotHere, cause, install)
 }
 
 func newPostgres(o *options, dir string, t *shard.Topology) (*postgres, error) {
-	bin, err := findPostgres(o.postgres)
+	bin, release, err := findPostgres(o.postgres)
 	if err != nil {
 		return nil, err
 	}
-	p := &postgres{bin: bin, dir: dir, accounts: o.accounts, shop: loadtest.Options{Customers: o.customers}}
+	p := &postgres{bin: bin, release: release, dir: dir, accounts: o.accounts, shop: loadtest.Options{Customers: o.customers}}
 	if p.credential, err = unprivileged(); err != nil {
 		return nil, err
 	}
@@ -141,9 +150,7 @@ func newPostgres(o *options, dir string, t *shard.Topology) (*postgres, error) {
 			return nil, err
 		}
 	}
-	version, err := exec.Command(filepath.Join(bin, "postgres"), "--version").Output()
-	p.release = strings.TrimSpace(strings.TrimPrefix(string(version), "postgres (PostgreSQL)"))
-	return p, err
+	return p, nil
 }
 
 // startPostgres starts one server without standbys.
