@@ -231,9 +231,9 @@ func (p *postgres) withStandbys(ctx context.Context, accounts shard.Range) error
 	_, err = process.Await(startBound, "two synchronous standbys", func() (bool, string) {
 		n := 0
 		err := c.QueryRow(ctx, "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum' AND state = 'streaming'").Scan(&n)
-		return n == 2, fmt.Sprint(n, err)
+		return n == 2 || ctx.Err() != nil, fmt.Sprint(n, err)
 	})
-	return err
+	return cmp.Or(ctx.Err(), err)
 }
 
 // awaitStandbys waits until both standbys have replayed all that the primary has synced by now.
@@ -307,7 +307,8 @@ func (p *postgres) serve(ctx context.Context, data string, settings ...string) e
 	}
 	cmd := exec.Command(filepath.Join(p.bin, "postgres"), args...)
 	cmd.Dir = p.dir
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.credential}
+	// Ctrl-C must not reach the servers. They may be suspended, and stop must end them in order.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.credential, Setpgid: true}
 	s, err := process.StartCommand(cmd, p.dir+"-"+filepath.Base(data)+".log")
 	if err != nil {
 		return err
@@ -319,9 +320,9 @@ func (p *postgres) serve(ctx context.Context, data string, settings ...string) e
 		if err == nil {
 			err = c.Close(ctx)
 		}
-		return err == nil, fmt.Sprint(err, s.Log())
+		return err == nil || ctx.Err() != nil, fmt.Sprint(err, s.Log())
 	})
-	return err
+	return cmp.Or(ctx.Err(), err)
 }
 
 // connect opens a connection to the n-th server.
