@@ -294,6 +294,7 @@ func resendText(v *report.Restored) string {
 		"Leave out those that were refused or cancelled, because this bank may pay them.\n" +
 		"Cancel their ids first if they can arrive again, as after a card clearing that timed out.\n" +
 		"Resend \"all\" and holds of up to an amount with the amounts that were first answered.\n" +
+		"If a payment had committed and this bank lacks it, leave out its conditions, which may no longer hold.\n" +
 		"A resent payment is booked on the day on which you resend it, unless it has an effective date.\n"
 }
 

@@ -165,7 +165,7 @@ func TestPositionsAcrossRestores(t *testing.T) {
 	lostCursor := a.statementCursor(client.HistoryOptions{})
 
 	// Bank b is restored from it, and lacks the later ones.
-	b := a.restore(first, "")
+	b := a.restore(first, "leave out its conditions")
 	b.wantEvents(late, "resume:") // beyond the end of the new history
 	inB := b.pay(1, "b1")
 	b.pay(1001, "b2")
