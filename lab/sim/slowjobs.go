@@ -22,7 +22,7 @@ func (s *server) jobUs() int64 {
 	}
 	s.w.countFault(faultSlowJobs)
 	us := s.rng.between(500*millisecond, 4*second)
-	if s.rng.chance(0.05) { // long enough for a handover to a resting follower
+	if s.rng.chance(0.05) { // long enough for a handover to a follower in cooldown
 		us += 12 * second
 	}
 	return s.w.capAtFaultsEnd(s.w.now+us) - s.w.now

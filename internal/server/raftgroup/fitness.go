@@ -31,13 +31,13 @@ const (
 	// retryDamagedTicks is the pause on a damaged server, or while a read hangs. It is shorter, because
 	// callers or a replacement may be waiting for a leader that can serve them: 5 s.
 	retryDamagedTicks = 100
-	// restTicks is how long a server is not fit after it has handed over: 10 minutes.
-	restTicks = 12_000
+	// cooldownTicks is how long a server is not fit after it has handed over: 10 minutes.
+	cooldownTicks = 12_000
 	// maxFitLag is the number of committed entries that a fit server may still have to store, and
 	// also the number that it may still have to apply.
 	maxFitLag = 256
-	// restingReport is the report of a server that is unfit only because it rests.
-	restingReport uint64 = 1 << 63
+	// cooldownReport is the report of a server that is unfit only because of its cooldown.
+	cooldownReport uint64 = 1 << 63
 )
 
 // fitness is what a replica knows about which servers should lead.
@@ -50,28 +50,28 @@ type fitness struct {
 	reports   map[shard.ServerID]fitReport // of followers
 	// outpaced counts the consecutive slow syncs at which a faster follower was available.
 	outpaced int
-	// retryAt is the earliest tick for another attempt to hand over. Until restUntil, this server
+	// retryAt is the earliest tick for another attempt to hand over. Until cooldownUntil, this server
 	// reports itself as not fit.
-	retryAt, restUntil uint64
-	spread             spread
+	retryAt, cooldownUntil uint64
+	spread                 spread
 }
 
 // fitReport is what a follower reports about itself in each heartbeat response.
 type fitReport struct {
-	fit     bool
-	resting bool   // it would be fit otherwise
-	syncNs  int64  // 0 if not measured
-	at      uint64 // tick of arrival
+	fit      bool
+	cooldown bool   // it would be fit otherwise
+	syncNs   int64  // 0 if not measured
+	at       uint64 // tick of arrival
 }
 
-// resting reports whether this server has recently handed over because of its disk.
-func (g *Group) resting() bool { return g.now < g.fitness.restUntil }
+// inCooldown reports whether this server has recently handed over because of its disk.
+func (g *Group) inCooldown() bool { return g.now < g.fitness.cooldownUntil }
 
 // SetIndexing says whether this server is rebuilding its search index. As leader, it would fail
-// searches and totals, so it reports itself like a resting server, which leads only as a last resort.
+// searches and totals, so it reports a cooldown, during which it leads only as a last resort.
 func (g *Group) SetIndexing(indexing bool) { g.fitness.indexing = indexing }
 
-// healthy reports whether this server knows of no reason why it should not lead, apart from a rest.
+// healthy reports whether this server knows of no reason why it should not lead, except a cooldown.
 func (g *Group) healthy() bool {
 	f := &g.fitness
 	current := g.disk.lastApplied().Index+maxFitLag >= g.commit()
@@ -80,14 +80,14 @@ func (g *Group) healthy() bool {
 }
 
 // addFitReport adds this server's report to a heartbeat response. It uses RejectHint, which Raft
-// ignores in that message. 0 and restingReport mean not fit, and any other value is the duration of a
+// ignores in that message. 0 and cooldownReport mean not fit, and any other value is the duration of a
 // sync plus 1.
 func (g *Group) addFitReport(m *raftpb.Message) {
 	if m.GetType() != raftpb.MsgHeartbeatResp || !g.healthy() {
 		return
 	}
-	if g.resting() || g.fitness.indexing {
-		m.RejectHint = new(restingReport)
+	if g.inCooldown() || g.fitness.indexing {
+		m.RejectHint = new(cooldownReport)
 		return
 	}
 	s := &g.fitness.syncs
@@ -105,7 +105,7 @@ func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
 	}
 	value := int64(m.GetRejectHint())
 	g.fitness.reports[from] = fitReport{
-		fit: value > 0, resting: m.GetRejectHint() == restingReport, syncNs: max(value, 1) - 1, at: g.now,
+		fit: value > 0, cooldown: m.GetRejectHint() == cooldownReport, syncNs: max(value, 1) - 1, at: g.now,
 	}
 }
 
@@ -114,13 +114,15 @@ func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
 func (g *Group) FitToLead(s shard.ServerID) bool {
 	id, voter := g.members.of(s)
 	if id == g.id {
-		return voter && g.healthy() && !g.resting()
+		return voter && g.healthy() && !g.inCooldown()
 	}
 	return g.fitness.reports[s].fit && g.keepsUp(s)
 }
 
-// onlyRests reports whether a follower would be fit to lead if it did not rest.
-func (g *Group) onlyRests(s shard.ServerID) bool { return g.fitness.reports[s].resting && g.keepsUp(s) }
+// fitAfterCooldown reports whether a follower would be fit to lead without its cooldown.
+func (g *Group) fitAfterCooldown(s shard.ServerID) bool {
+	return g.fitness.reports[s].cooldown && g.keepsUp(s)
+}
 
 // keepsUp reports whether a follower of this leader is a voter that is up to date, and whose report
 // is recent.
@@ -179,7 +181,7 @@ func (g *Group) tickFitness() {
 		return
 	}
 	f.retryAt = g.now + retryYieldTicks
-	f.restUntil = g.now + restTicks
+	f.cooldownUntil = g.now + cooldownTicks
 	g.Counters["slow_disk_handovers"]++
 	g.out.Event(LevelWarn, "handing over leadership to a server with a faster disk", "to", uint64(ServerOf(to)),
 		"median_sync_ms", f.syncs.medianNs/1e6, "its_sync_ms", f.reports[ServerOf(to)].syncNs/1e6)

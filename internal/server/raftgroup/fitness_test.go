@@ -71,14 +71,14 @@ func TestLeadershipDoesNotCircleIfLeadingIsSlow(t *testing.T) {
 		return 4
 	})
 
-	// Each other server tries once, and then all three rest.
+	// Each other server tries once, and then all three are in cooldown.
 	require.Equal(t, 2, changes)
 	for _, s := range c.up() {
 		require.False(t, c.members[c.leader()].FitToLead(s), "server %s is fit to lead", s)
 	}
-	c.tick(restTicks)
+	c.tick(cooldownTicks)
 	for _, s := range c.up() {
-		require.True(t, c.members[c.leader()].FitToLead(s), "server %s is not fit to lead after its rest", s)
+		require.True(t, c.members[c.leader()].FitToLead(s), "server %s is not fit to lead after its cooldown", s)
 	}
 }
 

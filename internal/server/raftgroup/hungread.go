@@ -6,14 +6,14 @@ import "go.etcd.io/raft/v3/raftpb"
 // not notice if it hangs. But retries of that read soon occupy all workers, and other callers fail
 // too. A leader therefore hands over, as it does for slow syncs (fitness.go).
 //
-// After a stall of all disks, each follower has led and handed over, and so rests. As a last resort,
-// a leader hands over to such a follower too. Neither of them does that again for restTicks, so
-// leadership does not circle if the same read is slow on all servers.
+// After a stall of all disks, each follower has led and handed over, and so is in its cooldown. As a
+// last resort, a leader hands over to such a follower too. Neither of them does that again for
+// cooldownTicks, so leadership does not circle if the same read is slow on all servers.
 
 const (
 	// HungReadTicks is the duration at which a single read counts as hung: 2 s.
 	HungReadTicks = 40
-	// lastResortTicks is how long a read must hang before a resting follower takes over: 10 s.
+	// lastResortTicks is how long a read must hang before a follower in cooldown takes over: 10 s.
 	lastResortTicks = 200
 	// hungShownTicks is how long a hung read is reported after it has returned: 2 minutes, which is
 	// twice Prometheus's default scrape interval.
@@ -25,7 +25,7 @@ type hungRead struct {
 	ticks  uint64 // how long it has lasted; 0 if there is none to report
 	seenAt uint64 // the last tick at which it was open
 	open   bool
-	// lastResortAt is the earliest tick for a handover to a resting follower.
+	// lastResortAt is the earliest tick for a handover to a follower in cooldown.
 	lastResortAt uint64
 }
 
@@ -53,37 +53,37 @@ func (g *Group) ReadHangs() bool { return g.fitness.hungRead.open }
 // StalledReadTicks returns the duration of the latest hung read, or 0 if there is none to report.
 func (g *Group) StalledReadTicks() uint64 { return g.fitness.hungRead.ticks }
 
-// yieldIfReadHangs hands over to a fit follower, or else to a resting one if that is due. This server
-// then rests, so that leadership does not circle if the same read hangs on all servers.
+// yieldIfReadHangs hands over to a fit follower, or else to one in cooldown if that is due. This
+// server then begins its cooldown, so that leadership does not circle if the read hangs everywhere.
 func (g *Group) yieldIfReadHangs() {
 	f := &g.fitness
 	if !f.hungRead.open {
 		return
 	}
 	if g.yieldToFollower(g.FitToLead, "handing over leadership because a read of the disk has stalled") || g.yieldAsLastResort() {
-		f.restUntil = g.now + restTicks
+		f.cooldownUntil = g.now + cooldownTicks
 		g.Counters["slow_disk_handovers"]++
 	}
 }
 
-// yieldAsLastResort starts a handover to a resting follower if that is due, and reports whether it
-// did.
+// yieldAsLastResort starts a handover to a follower in cooldown if that is due, and reports whether
+// it did.
 func (g *Group) yieldAsLastResort() bool {
 	h := &g.fitness.hungRead
 	if h.ticks < lastResortTicks || g.now < h.lastResortAt {
 		return false
 	}
-	if !g.yieldToFollower(g.onlyRests, "handing over leadership to a resting server, because a read of the disk is still stalled") {
+	if !g.yieldToFollower(g.fitAfterCooldown, "handing over leadership to a server that recently gave it up, because a read of the disk is still stalled") {
 		return false
 	}
-	h.lastResortAt = g.now + restTicks
+	h.lastResortAt = g.now + cooldownTicks
 	return true
 }
 
-// noteLastResort keeps a server that is asked to lead during its rest from passing the leadership on
-// to the next one that rests.
+// noteLastResort keeps a server that is asked to lead during its cooldown from passing the
+// leadership on to the next one in cooldown.
 func (g *Group) noteLastResort(m *raftpb.Message) {
-	if m.GetType() == raftpb.MsgTimeoutNow && g.resting() {
-		g.fitness.hungRead.lastResortAt = g.now + restTicks
+	if m.GetType() == raftpb.MsgTimeoutNow && g.inCooldown() {
+		g.fitness.hungRead.lastResortAt = g.now + cooldownTicks
 	}
 }

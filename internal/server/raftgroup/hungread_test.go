@@ -107,7 +107,7 @@ func (b *badBlock) run(ticks int) (changes int) {
 
 const forever = math.MaxUint64
 
-// afterStallOfAllDisks returns a cluster in which both followers rest, and no read is open.
+// afterStallOfAllDisks returns a cluster in which both followers are in cooldown, and no read is open.
 func afterStallOfAllDisks(t *testing.T) (*cluster, *badBlock) {
 	c := newCluster(t, 3).boot()
 	b := newBadBlock(c)
@@ -118,7 +118,7 @@ func afterStallOfAllDisks(t *testing.T) (*cluster, *badBlock) {
 	return c, b
 }
 
-func TestLeaderHandsOverToARestingFollowerAfterTenSeconds(t *testing.T) {
+func TestLeaderHandsOverToAFollowerInCooldownAfterTenSeconds(t *testing.T) {
 	c, b := afterStallOfAllDisks(t)
 	b.takes(forever, c.leader())
 	require.Zero(t, b.run(lastResortTicks-1))
@@ -126,7 +126,7 @@ func TestLeaderHandsOverToARestingFollowerAfterTenSeconds(t *testing.T) {
 	c.commit()
 }
 
-func TestRestingFollowerMustBeFitOtherwise(t *testing.T) {
+func TestFollowerInCooldownMustBeFitOtherwise(t *testing.T) {
 	for name, spoil := range map[string]func(*cluster, *badBlock, shard.ServerID){
 		"its read hangs":   func(_ *cluster, b *badBlock, s shard.ServerID) { b.open[s] = 1 },
 		"its disk is full": func(c *cluster, _ *badBlock, s shard.ServerID) { c.members[s].SetDisk(1<<20, 1<<30) },
@@ -144,7 +144,7 @@ func TestRestingFollowerMustBeFitOtherwise(t *testing.T) {
 }
 
 // A failed attempt counts too, because it delays payments.
-func TestLeaderTriesARestingFollowerOnceInTenMinutes(t *testing.T) {
+func TestLeaderTriesAFollowerInCooldownOnceInTenMinutes(t *testing.T) {
 	c, b := afterStallOfAllDisks(t)
 	leader := c.members[c.leader()]
 	b.takes(forever, c.leader())
@@ -183,7 +183,7 @@ func TestSlowBlockCausesAtMostThreeHandoversInTenMinutes(t *testing.T) {
 	b := newBadBlock(newCluster(t, 3).boot())
 	b.takes(300, 1, 2, 3)
 	for period := range 2 {
-		handovers := b.run(restTicks)
+		handovers := b.run(cooldownTicks)
 		require.Positive(t, handovers, "period %d", period)
 		require.LessOrEqual(t, handovers, 3, "period %d", period)
 	}

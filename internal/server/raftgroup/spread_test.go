@@ -90,10 +90,10 @@ func TestSpreadingDoesNotUndoAHandoverFromASlowDisk(t *testing.T) {
 	c := newCluster(t, 3).boot()
 	preferred := c.leader()
 	c.preferFor(100, preferred, 200)
-	c.preferFor(restTicks-100, preferred, 1) // it is fast as a follower
-	require.NotEqual(t, preferred, c.leader(), "the slow server leads during its rest")
+	c.preferFor(cooldownTicks-100, preferred, 1) // it is fast as a follower
+	require.NotEqual(t, preferred, c.leader(), "the slow server leads during its cooldown")
 	c.preferFor(2*steadyFitTicks, preferred, 1)
-	require.Equal(t, preferred, c.leader(), "the server does not lead again after its rest")
+	require.Equal(t, preferred, c.leader(), "the server does not lead again after its cooldown")
 }
 
 func TestRepeatedSpreadingBacksOff(t *testing.T) {
