@@ -115,7 +115,7 @@ func TestListsStopAtTheirLimits(t *testing.T) {
 }
 
 // BenchmarkPauses measures the steps that are not divided over turns, and a whole count, for a
-// million accounts or holds (docs/operate/sizing.md).
+// million accounts or holds (docs/internals/benchmarks.md).
 func BenchmarkPauses(b *testing.B) {
 	const n = 1_000_000
 	fastest := map[string]time.Duration{}
