@@ -83,6 +83,8 @@ func (s *site) boot(names ...string) {
 		s.net(s.operator, "link add "+card+" type veth peer name eth0 netns "+m.pid, "link set "+card+" master net up")
 		// A new machine has the old one's hardware address, too, else the others would look for that for up to a minute.
 		s.net(m, fmt.Sprintf("link set eth0 address 02:00:00:00:00:%02x", number), fmt.Sprintf("addr add 192.0.2.%d/24 dev eth0", number), "link set eth0 up")
+		// An ARP lookup that began while the address was unused would also fail the next connection.
+		s.net(s.operator, "neigh flush dev net")
 		s.name(m, name)
 		m.want(`rm -f /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
 			mkdir -p ~/.ssh; echo '` + s.key + `' >~/.ssh/authorized_keys
