@@ -102,7 +102,7 @@ func isBatch(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/v1/b
 
 func TestSDKCombining(t *testing.T) {
 	t.Parallel()
-	b := startSDKBank(t)
+	b := startSDKBank(t, currentSDKs)
 	start := []func(*testing.T) *driver{
 		func(t *testing.T) *driver { return currentSDKs.pythonDriver(t, "async") },
 		currentSDKs.typescriptDriver,
@@ -221,23 +221,26 @@ func (b *sdkBank) payDuringOutage(t *testing.T, drivers map[string]*driver) {
 	unchecked := b.anotherClientServer(t, "--skip-id-check")
 	check(t, b.Kill(process.ServersOf(3)...))
 	isCommitted := func(report string) bool { return strings.Contains(report, `"`+string(client.Committed)+`"`) }
-	for language, d := range drivers {
-		t.Run(language, func(t *testing.T) {
-			t.Parallel()
-			calls := []transferCall{
-				r.transferCall("$1"+language, "1", "2", 1),
-				r.transferCall("$2"+language, "1001", "2", 1),
-				r.transferCall("$3"+language, "2001", "2002", 1),
-			}
-			// The deadline is shorter than the client server's wait for the third cluster. A busy
-			// machine can miss it.
-			c := call{URL: unchecked.url, Token: b.token, DeadlineMs: 4000, Combine: true}
-			_, err := process.Await(bound/5, "only the payment of the third cluster fails", func() (bool, string) {
-				reports := d.payTogether(t, c, calls)
-				wantJSON(t, "the SDK", reports[2], `{"error":"unknown"}`)
-				return isCommitted(reports[0]) && isCommitted(reports[1]), fmt.Sprint(reports)
-			})
-			check(t, err)
+	pay := func(t *testing.T, language string) {
+		calls := []transferCall{
+			r.transferCall("$1"+language, "1", "2", 1),
+			r.transferCall("$2"+language, "1001", "2", 1),
+			r.transferCall("$3"+language, "2001", "2002", 1),
+		}
+		// The deadline is shorter than the client server's wait for the third cluster. A busy
+		// machine can miss it.
+		c := call{URL: unchecked.url, Token: b.token, DeadlineMs: 4000, Combine: true}
+		_, err := process.Await(bound/5, "only the payment of the third cluster fails", func() (bool, string) {
+			reports := drivers[language].payTogether(t, c, calls)
+			wantJSON(t, "the SDK", reports[2], `{"error":"unknown"}`)
+			return isCommitted(reports[0]) && isCommitted(reports[1]), fmt.Sprint(reports)
 		})
+		check(t, err)
 	}
+	// With t.Parallel, the servers would run until every other test has had its turn.
+	var payers sync.WaitGroup
+	for language := range drivers {
+		payers.Go(func() { t.Run(language, func(t *testing.T) { pay(t, language) }) })
+	}
+	payers.Wait()
 }

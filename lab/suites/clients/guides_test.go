@@ -46,7 +46,7 @@ func (b *sdkBank) newGuideRun(t *testing.T, path string, faults ...fault) guideR
 
 func TestSDKGuidesRunInTheirServers(t *testing.T) {
 	t.Parallel()
-	b := startSDKBank(t)
+	b := startSDKBank(t, currentSDKs)
 	for path, flags := range map[string]string{
 		"python/web.py":      " --bind 127.0.0.1:$PORT",
 		"python/api.py":      " --port $PORT",

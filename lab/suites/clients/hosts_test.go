@@ -96,7 +96,7 @@ type hostRun struct {
 
 func TestSDKInHosts(t *testing.T) {
 	t.Parallel()
-	b := startSDKBank(t)
+	b := startSDKBank(t, currentSDKs)
 	for _, h := range hosts() {
 		for _, scheme := range []string{"http", "https"} {
 			if testing.Short() && !h.short || h.plainOnly && scheme == "https" {

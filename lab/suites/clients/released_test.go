@@ -40,7 +40,8 @@ func TestSDKReleasePassesItsScenarios(t *testing.T) {
 	t.Parallel()
 	release := lastRelease(t)
 	table := slices.DeleteFunc(scenarios(), func(s scenario) bool { return s.after == release })
-	startSDKBank(t).runDrivers(t, releasedSDKs(t, release), table)
+	version := releasedSDKs(t, release)
+	startSDKBank(t, version).runDrivers(t, version, table)
 }
 
 // publicNames returns, by language, one line for each name that a program can rely on.

@@ -42,7 +42,10 @@ func (b bank) createToken(t *testing.T, flags ...string) string {
 	return strings.TrimSpace(out.Out)
 }
 
-func startSDKBank(t *testing.T) *sdkBank {
+// startSDKBank first installs the SDKs, because even idle servers slow an installation down.
+func startSDKBank(t *testing.T, version sdks) *sdkBank {
+	version.python(t)
+	version.typescript(t)
 	b := &sdkBank{bank: startBank(t, builtProgram(t))}
 	b.fronts, b.caFile = startFronts(t, b.bank)
 	b.readToken = b.createToken(t, "--rights", "read")
@@ -52,7 +55,7 @@ func startSDKBank(t *testing.T) *sdkBank {
 
 func TestSDKScenarios(t *testing.T) {
 	t.Parallel()
-	b := startSDKBank(t)
+	b := startSDKBank(t, currentSDKs)
 	t.Run("the program in the manual pays once", b.followManual)
 	b.runDrivers(t, currentSDKs, scenarios())
 }
