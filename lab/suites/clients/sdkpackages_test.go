@@ -8,21 +8,16 @@ import (
 	"testing"
 )
 
-// ownTestsBound ends an SDK's tests if they hang. Beside the other tests' banks, a slow machine needs
-// more than bound for them.
-const ownTestsBound = 3 * bound
-
 func TestSDKForTypeScriptPassesItsOwnTests(t *testing.T) {
 	t.Parallel()
 	w := typescriptSDK(t)
-	w.timeout = ownTestsBound
 	builtProgram(t)
 	w.run(t, "npm", "test")
 }
 
 func TestSDKForPythonPassesItsOwnTests(t *testing.T) {
 	t.Parallel()
-	w := workspace{dir: "../../../sdk/python", env: pythonSDK(t), timeout: ownTestsBound}
+	w := workspace{dir: "../../../sdk/python", env: pythonSDK(t)}
 	builtProgram(t)
 	w.with("PYTHONDONTWRITEBYTECODE=1").run(t, "pytest", "-q")
 }
